@@ -90,6 +90,7 @@ internal static class ClusterStart
 
         var status = await WaitUntilReadyAsync(
             async () => (await ControlClient.TryAskAsync(paths, new ControlRequest.Starting(), cancellation))?.Status,
+            // While the supervisor does not answer, any new output in its log is taken for its failure.
             () => File.Exists(log) && ReadFrom(log, before) is { Length: > 0 } output ? output : null,
             $"see {paths.Logs}. Its supervisor still runs; stop it with ./redoubt down {paths.Options(spec.Name)}",
             cancellation);
@@ -175,7 +176,7 @@ internal static class ClusterStart
         return reader.ReadToEnd().Trim();
     }
 
-    /// <summary>The lines that say where clients write: first the bare URI that <c>./redoubt uri</c> prints.</summary>
+    /// <summary>The URIs for writing, one a line. The first is the bare URI that <c>./redoubt uri</c> prints.</summary>
     public static string[] WriteUris(ClusterStatus status)
     {
         var endpoints = status.Endpoints!;
@@ -199,6 +200,7 @@ internal static class ClusterStart
         }
     }
 
+    /// <summary>The number of rejected parameters, summed over all processes.</summary>
     public static int Refused(ClusterStatus status) => status.Processes.Sum(p => p.ParametersRejected?.Count ?? 0);
 
     /// <summary>One sentence for each declared object that is missing, and for each replica or gateway that does not serve.</summary>

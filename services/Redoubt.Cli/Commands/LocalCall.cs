@@ -31,7 +31,7 @@ internal sealed class LocalCall : Call
         }
     }
 
-    /// <summary>The cluster's folder. Where <c>--name</c> contradicts <c>--dir</c>, the folder counts, with a warning.</summary>
+    /// <summary>The cluster's folder. Where <c>--name</c> contradicts <c>--dir</c>, <c>--dir</c> wins, with a warning.</summary>
     /// <param name="destructive">The command deletes or replaces data, so a contradiction is refused.</param>
     public ClusterPaths Paths(bool destructive = false)
     {
@@ -43,6 +43,7 @@ internal sealed class LocalCall : Call
         }
 
         string? there = paths.TryLoad()?.Name;
+        // If the spec is unreadable, a destructive command requires the folder to bear the cluster's name.
         bool mayBeOther = there is null && destructive && Path.GetFileName(paths.Folder) != wanted;
         if (there == wanted || (there is null && !mayBeOther))
         {

@@ -6,7 +6,7 @@ namespace Redoubt.Cli.Commands;
 /// <summary>Turns the statuses of a starting cluster into one line for each step.</summary>
 internal sealed class StartProgress
 {
-    /// <summary>The details of this step change with every storage process that comes up, and matter only if it lasts.</summary>
+    /// <summary>Replaces the primary's own message, which changes with each copy that starts and matters only in a long wait.</summary>
     private const string WaitingForStorage = "waiting for storage";
 
     private static readonly TimeSpan QuietStart = TimeSpan.FromSeconds(1), SeedingEvery = TimeSpan.FromSeconds(5);
@@ -25,13 +25,13 @@ internal sealed class StartProgress
             return null;
         }
 
-        // While the primary waits for storage, what storage itself reports is the step.
+        // While the primary waits for a quorum, the storage processes' messages describe the step.
         var waiting = status.Processes.FirstOrDefault(process => process.AwaitsQuorum == true);
         string step = waiting is null ? status.Message
             : LocalHealth.Reasons(status.Processes.Where(p => p is { Role: ProcessRoles.Storage, Message: not null })) ?? WaitingForStorage;
         if (_printedAt.TryAdd(step, now))
         {
-            // The figures of a restore change all the time.
+            // A restore's progress figures make every message a new step, so those lines are rate-limited.
             _quietUntil = status.Processes.Any(process => process.Seeding is not null) ? now + SeedingEvery : now;
             return step;
         }

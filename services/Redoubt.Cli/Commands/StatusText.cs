@@ -12,7 +12,7 @@ namespace Redoubt.Cli.Commands;
 /// <summary>A cluster's status as text: first whether it works and how to connect, then its processes.</summary>
 internal static class StatusText
 {
-    /// <summary>Plain lines and no table, so that a URI is never wrapped.</summary>
+    /// <summary>The lines above the table of processes. They are plain text, so that a URI is never wrapped.</summary>
     public static IEnumerable<string> Summary(ClusterStatus status)
     {
         yield return $"{status.Name}: {status.Phase}, PostgreSQL {status.Postgres}";
@@ -97,7 +97,7 @@ internal static class StatusText
     private static string Pages(ClusterStatus.Segment segment) =>
         segment.Shards?.Held switch { [] => ", WAL only", [var shard] => $", shard {shard}", _ => "" };
 
-    /// <summary>Null unless the archive reaches further back than the copies do.</summary>
+    /// <summary>The line that says how far back the archive reaches; null unless that is before the history window.</summary>
     private static string? Archived(ClusterStatus status)
     {
         var latest = status.Processes.SelectMany(process => process.Segments ?? []).Select(segment => segment.Archive?.Window)

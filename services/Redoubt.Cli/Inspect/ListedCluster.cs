@@ -22,7 +22,7 @@ internal sealed record ListedCluster(string Name, string State, int? Port, long?
         ? string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1 << 30):0.0} GiB")
         : string.Create(CultureInfo.InvariantCulture, $"{Math.Ceiling(bytes / (double)(1 << 20))} MiB");
 
-    /// <summary>Looks at one cluster. What is wrong with it goes into the row.</summary>
+    /// <summary>Reads one cluster's row. An error is reported in the row instead of being thrown.</summary>
     public static async Task<ListedCluster> ReadAsync(ClusterPaths paths, CancellationToken cancellation)
     {
         var row = new ListedCluster(Path.GetFileName(paths.Folder), ClusterPhases.Stopped, null, null, paths.Folder);
@@ -57,7 +57,7 @@ internal sealed record ListedCluster(string Name, string State, int? Port, long?
         }
     }
 
-    /// <remarks>.NET gives only the length of a file, and a compute's files are mostly holes.</remarks>
+    /// <remarks>A compute's files are sparse, and .NET reports only a file's length, not its allocated size.</remarks>
     private static Task<long?> SizeAsync(ClusterPaths paths, CancellationToken cancellation) =>
         DiskUsage.OfAsync([paths.Folder, .. TenantClaims.All(paths).Select(each => each.Claim.DataDir())], cancellation);
 }

@@ -22,6 +22,7 @@ internal static class LogFiles
             throw CliException.Usage($"There is no log of {UserText.Quote(process)}", $"{advice}.");
         }
 
+        // Each round opens the logs that have appeared and prints the new lines. The tail applies to the first round only.
         var readers = new SortedDictionary<string, LogReader>(StringComparer.Ordinal);
         try
         {

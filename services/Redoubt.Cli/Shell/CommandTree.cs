@@ -30,7 +30,7 @@ internal sealed class CommandTree : CommandProgram
         this.Walk().Where(NeedsClone).ToList().ForEach(command => command.Hidden = isInstalled);
     }
 
-    /// <summary>Decides whether a word that may be something else names a cluster.</summary>
+    /// <summary>Tells whether a cluster of that name exists, which resolves ambiguous words on a command line.</summary>
     public Func<string, bool> ClusterExists { get; set; } = name => File.Exists(ClusterPaths.Of(name, null).Spec);
 
     /// <summary>Gives <see cref="CommandName"/> the names of all commands.</summary>

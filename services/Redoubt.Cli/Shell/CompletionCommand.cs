@@ -73,7 +73,7 @@ internal static class CompletionCommand
         complete -c redoubt -f -a '(__redoubt_complete)'
         """;
 
-    /// <summary>A function that prints what may follow its arguments, and fails where a path follows.</summary>
+    /// <summary>Generates the shell function that prints the words that may follow its arguments. It fails if a path follows.</summary>
     private static string Candidates(Command root)
     {
         var commands = root.Walk().Select(command => (At: string.Concat(command.Words().Select(w => $" {w}")), Command: command)).ToList();
@@ -83,6 +83,7 @@ internal static class CompletionCommand
             where option.Arity.MinimumNumberOfValues > 0
             let patterns = option.Names().Select(name => Quote($"{node.At} {name}"))
             select $"    {string.Join('|', patterns)}) {ValuesOf(option)}; return ;;";
+        // In the script, $at is the subcommand typed so far, such as " branch create", and $last is the previous word.
         return $$"""
             _redoubt_clusters() {
               redoubt_home={{Quote(RepositoryLayout.Home)}}

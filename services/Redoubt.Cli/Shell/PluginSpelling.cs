@@ -7,12 +7,13 @@ namespace Redoubt.Cli.Shell;
 /// <summary>Accepts the cluster as an argument, as <c>kubectl redoubt</c> does. A line that is valid here keeps its meaning.</summary>
 internal sealed partial class PluginSpelling(Func<string[], ParseResult> parse, Func<string, bool> clusterExists)
 {
-    /// <summary>False where the word could be another name, as in <c>replica add NAME</c>.</summary>
+    /// <summary>Whether a bare argument names the cluster. It does not where it could be another name: <c>replica add NAME</c>.</summary>
     public static bool TakesClusterName(Command command) => command.Arguments.Count == 0
         && command.Options.Any(option => option.Aliases.Contains("--cluster"))
         && command.Words() is [_] or ["import" or "archive" or "verify", _];
 
-    /// <exception cref="CliException">It is ambiguous.</exception>
+    /// <summary>Rewrites <c>status NAME</c> to use <c>--name</c>, and <c>restore --snapshot S</c> to <c>snapshot restore S</c>.</summary>
+    /// <exception cref="CliException">The line is ambiguous.</exception>
     public string[] Translate(string[] line)
     {
         line = WithNameOption(line);
@@ -27,11 +28,11 @@ internal sealed partial class PluginSpelling(Func<string[], ParseResult> parse, 
             : ["snapshot", .. line[..snapshot], .. line[snapshot].Split('=', 2)[1..], .. line[(snapshot + 1)..]];
     }
 
-    /// <summary>The parser gives a flag the next word, if that is <c>true</c> or <c>false</c>.</summary>
+    /// <summary>The words that flags have consumed: the parser takes a following <c>true</c> or <c>false</c> as a flag's value.</summary>
     private static IEnumerable<string> FlagValues(ParseResult parsed) => parsed.CommandResult.Command.Options.OfType<Option<bool>>()
         .SelectMany(flag => parsed.GetResult(flag)?.Tokens ?? []).Select(token => token.Value);
 
-    /// <summary>A number is more likely a version, a port or a transaction; <c>up help</c> must not create a cluster.</summary>
+    /// <summary>Matches a cluster name, except a number (more likely a version, port or transaction) and the word <c>help</c>.</summary>
     [GeneratedRegex(@"^(?!help\z|[0-9]+\z)[a-z0-9][a-z0-9-]{0,39}\z")]
     private static partial Regex ClusterName();
 
@@ -74,7 +75,8 @@ internal sealed partial class PluginSpelling(Func<string[], ParseResult> parse, 
             return line;
         }
 
-        // The word may be an option without its dashes, or the rest of a value without its quotes. Then the cluster must exist.
+        // The stray word may be an option without its dashes, or the rest of an unquoted value. In such cases it counts as a name only if
+        // that cluster exists.
         int first = command.Words().Length;
         int at = Array.IndexOf(line, stray, first);
         bool isPlain = at == first && command.Options.All(option => option.Name != $"--{stray}");

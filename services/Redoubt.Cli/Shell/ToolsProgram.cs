@@ -6,7 +6,7 @@ using Redoubt.Processes;
 namespace Redoubt.Cli.Shell;
 
 /// <summary>
-/// Forwards a command line to services/Redoubt.Tools. This program knows only the names of the tools' commands. That one has the whole
+/// Forwards a command line to services/Redoubt.Tools. This program knows only the names of the tools' commands. Redoubt.Tools has the whole
 /// command tree, so it also prints their help, their usage errors and the completion scripts.
 /// </summary>
 internal static class ToolsProgram
@@ -24,7 +24,7 @@ internal static class ToolsProgram
     }
 
     /// <summary>The tools replace this process, so they have its streams, its signals and its exit status.</summary>
-    /// <returns>Only if they cannot be started: the exit status.</returns>
+    /// <returns>The exit status. The method returns only if the tools cannot be started.</returns>
     public static int Run(string[] arguments)
     {
         try

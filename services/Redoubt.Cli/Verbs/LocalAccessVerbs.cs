@@ -53,7 +53,7 @@ internal sealed class LocalAccessVerbs : AccessVerbs<LocalCall>
             : (await BranchCalls.AskAsync(paths, new BranchRequest(BranchVerb.Show, named), call.Cancellation)).Branches[0].Postgres;
         string psql = PostgresBinaries.RequireClient("psql", major ?? ClusterSpec.Load(paths.Spec)?.Postgres ?? 17);
 
-        // As defaults, not as an argument: beside -d, psql would take a URI for a user's name and connect elsewhere.
+        // The server is passed in environment variables. Beside -d, psql would take a URI argument for a user name and connect elsewhere.
         var start = new ProcessStartInfo(psql, arguments);
         start.Environment["PGHOST"] = server.Host;
         start.Environment["PGPORT"] = $"{server.Port}";
@@ -77,7 +77,7 @@ internal sealed class LocalAccessVerbs : AccessVerbs<LocalCall>
         return process.ExitCode == 0 ? 0 : CliException.Failed;
     }
 
-    /// <summary>The role that psql's own option names; null: none.</summary>
+    /// <summary>The role given to psql by <c>-U</c> or <c>--username</c>, or null. The last one given wins.</summary>
     private static string? UserIn(string[] arguments) => arguments.Select((argument, i) => argument switch
     {
         "-U" or "--username" => arguments.ElementAtOrDefault(i + 1),

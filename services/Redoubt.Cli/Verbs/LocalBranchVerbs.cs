@@ -81,7 +81,7 @@ internal sealed class LocalBranchVerbs : BranchVerbs<LocalCall>
             return new Report(branches, $"{spec.Name} has no branch; make one with {call.Advise("branch create NAME", spec.Name)}");
         }
 
-        // A row's last cell is dropped unless it has a heading.
+        // The backup column is shown only if some branch has a backup. The table drops a cell that has no heading.
         string[] headings = ["branch", "parent", "LSN", "state", "size", "limit", "expires (UTC)", "backup"];
         headings = branches.Any(branch => branch.Backup is not null) ? headings : headings[..^1];
         return new Report(branches, Table.Format(headings, branches.Select(Row)), "./redoubt uri --branch NAME prints a URI.");

@@ -103,6 +103,7 @@ internal sealed class LocalImportVerbs : ImportVerbs<LocalCall>
     {
         var paths = call.Paths(destructive: true);
         var status = await ImportProgress.ShowAsync(paths, client => client.CutOverAsync(order, call.Cancellation));
+        // The URI is shown if this cluster takes the writes: after an import's cutover, or while an export is not cut over.
         bool showsUri = !call.IsJson && status.IsCutOver != status.IsExport;
         string? uri = showsUri ? ClusterStart.WriteUris(await ControlClient.StatusAsync(paths, call.Cancellation))[0] : null;
         return (status, NameOf(paths), uri);
@@ -136,7 +137,7 @@ internal sealed class LocalImportVerbs : ImportVerbs<LocalCall>
     private static string NameOf(ClusterPaths paths) => ClusterSpec.Load(paths.Spec)?.Name
         ?? throw CliException.NotFound($"There is no cluster in {paths.Folder}", "./redoubt import start makes one.");
 
-    /// <returns>The URI as the cluster's processes need it. No process that is started from here on inherits its password.</returns>
+    /// <returns>The URI with absolute file paths. Processes started after this call do not inherit its password.</returns>
     private static string Prepare(ImportOrder order, string uri)
     {
         if (order is { Method: ImportMethod.Physical, Skip: not null })
@@ -148,7 +149,7 @@ internal sealed class LocalImportVerbs : ImportVerbs<LocalCall>
         return OptionChecks.Parsing(() => Conninfo.WithFullPaths(uri));
     }
 
-    /// <summary>Logs in to the source first, so that a mistake in its URI changes nothing.</summary>
+    /// <summary>Chooses the cluster's spec. It logs in to the source first, so that a wrong URI changes nothing.</summary>
     private static async Task<ClusterSpec> SpecAsync(ClusterSpec? existing, UpRequest request, string uri, CancellationToken cancellation)
     {
         var spec = DesiredSpec.Of(existing, request);
@@ -157,7 +158,7 @@ internal sealed class LocalImportVerbs : ImportVerbs<LocalCall>
         return existing is null && request.Postgres is null ? spec with { Postgres = major } : spec;
     }
 
-    /// <summary>A start restarts PostgreSQL, so a cluster that may be in use is checked first.</summary>
+    /// <summary>Starting an import restarts PostgreSQL, so the import's check runs first: the cluster may be in use.</summary>
     private static async Task<ImportStatus> StartInExistingAsync(
         ClusterPaths paths, ImportOrder order, string uri, CancellationToken cancellation)
     {
@@ -179,7 +180,7 @@ internal sealed class LocalImportVerbs : ImportVerbs<LocalCall>
         return await ImportProgress.ShowAsync(paths, client => client.StartAsync(order, uri, cancellation));
     }
 
-    /// <summary>Saves the order before the first start, so PostgreSQL needs no restart. A refusal leaves no cluster.</summary>
+    /// <summary>Creates the cluster with the order in place, so PostgreSQL needs no restart. A refused import deletes it again.</summary>
     private static async Task<ImportStatus> CreateAsync(
         ClusterSpec spec, ClusterPaths paths, ImportOrder order, string uri, CancellationToken cancellation)
     {

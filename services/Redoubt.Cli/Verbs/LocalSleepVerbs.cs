@@ -28,7 +28,7 @@ internal sealed class LocalSleepVerbs : SleepVerbs<LocalCall>
     {
         var paths = call.Paths();
 
-        // The supervisor leaves alone a primary that is starting or has failed, so its answer proves nothing.
+        // The supervisor ignores Wake while the primary is starting or has failed, so the request is repeated until the primary serves.
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(PollInterval, call.Cancellation))
         {
             _ = await ControlClient.AskAsync(paths, new ControlRequest.Wake(), call.Cancellation);

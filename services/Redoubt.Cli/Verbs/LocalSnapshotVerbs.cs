@@ -124,6 +124,7 @@ internal sealed class LocalSnapshotVerbs : SnapshotVerbs<LocalCall>
         snapshot.NeededBy,
     ];
 
+    /// <summary>The snapshots of earlier volumes, which were kept at an upgrade or a rollback.</summary>
     private static IEnumerable<Shown> Kept(ClusterPaths paths) => ClusterSpec.Load(paths.Spec) is { Kept: { } volumes } spec
         ? volumes.SelectMany(volume => volume.Snapshots.Select(kept => Show(kept.ToSnapshot()) with
         {
@@ -148,7 +149,7 @@ internal sealed class LocalSnapshotVerbs : SnapshotVerbs<LocalCall>
     /// <summary>A snapshot as <c>-o json</c> prints it.</summary>
     /// <param name="Copies">Copies that can serve it, in the group that has fewest; null: they were not counted.</param>
     /// <param name="NeededBy">What reads it; null: nothing in particular.</param>
-    /// <param name="Milliseconds">How long storage took to make it; null: it was there.</param>
+    /// <param name="Milliseconds">How long storage took to make it; null unless this command created it.</param>
     private sealed record Shown(
         string Name, string Id, string Lsn, string Created, uint? Copies, string? NeededBy, double? Milliseconds = null)
     {

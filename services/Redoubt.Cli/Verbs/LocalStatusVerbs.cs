@@ -9,7 +9,7 @@ using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Verbs;
 
-/// <summary>Shows the clusters in the home, or one with its processes.</summary>
+/// <summary>Lists the clusters in Redoubt's home folder, or shows one cluster with its processes.</summary>
 internal sealed class LocalStatusVerbs : StatusVerbs<LocalCall>
 {
     private readonly Option<bool> _watch =

@@ -10,17 +10,21 @@ using Redoubt.Processes;
 
 namespace Redoubt.Local.Archives;
 
-/// <summary>Carries out the steps of an <see cref="InPlace"/> restore by renaming folders. Each can be repeated after a kill.</summary>
+/// <summary>
+/// Carries out the steps of an <see cref="InPlace"/> restore. The restored cluster is written into a "prepared" folder. The cluster's
+/// folder is then renamed to a "kept" folder, and the prepared one takes its place. Each step can be repeated after a kill.
+/// </summary>
 internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : IPlatform<InPlace.View, InPlace.Step>, IDisposable
 {
     private readonly ClusterPaths _prepared = InPlaceRecord.Prepared(paths), _kept = record.KeptBeside(paths);
     private FileStream? _preparedLock, _previousLock;
     private bool _isProven, _isSwitched;
 
+    /// <summary>Whether the previous cluster has been moved to the kept folder. From then on the restore cannot be withdrawn.</summary>
     private bool IsKept => _isSwitched || !File.Exists(paths.Spec);
 
-    /// <summary>A failure before the cluster is put aside withdraws the restore, so that no later start carries it out.</summary>
-    /// <param name="write">Writes the restored cluster's files; null: they are there.</param>
+    /// <summary>Runs all steps. A failure before the first rename withdraws the restore, so that no later start carries it out.</summary>
+    /// <param name="write">Writes the restored cluster's files; null if an earlier run has written them.</param>
     public async Task RunAsync(Action<ClusterPaths>? write, CancellationToken cancellation)
     {
         try
@@ -139,7 +143,7 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
             throw new CliException(e.Message, "repair the archive, or name another recovery target.");
         }
 
-        // That may have taken hours, in which the cluster was in use.
+        // Verifying may have taken hours, during which the cluster was in use, so the checks are repeated.
         RequireSameVolume(await InPlaceRestore.RequireAsync(record.Name, paths, cancellation, rejoins: spec.Follows is not null));
         if ((await LiveArchive.AskAsync(paths, cancellation)).Find(copy => copy.Archive.Problem is not null).Archive is { } stalled)
         {

@@ -50,6 +50,7 @@ internal static class PeerRejoin
         }
     }
 
+    /// <summary>Takes a snapshot under the first free name of NAME, NAME-2, NAME-3 and so on, and returns that name.</summary>
     private static async Task<string> KeepAsync(ClusterPaths paths, string name, CancellationToken cancellation)
     {
         using var client = await SnapshotClient.OpenAsync(paths, cancellation);

@@ -5,8 +5,8 @@ using Redoubt.Local.Toolchain;
 namespace Redoubt.Local.Archives;
 
 /// <summary>
-/// A folder in the home for a cluster that lives as long as one command. Its owner holds a lock file beside it, so the next command
-/// can tell the folder of one that was killed, and removes it.
+/// A folder for a temporary cluster that lives as long as one command. The command locks a file beside the folder. An unlocked file
+/// therefore marks the folder of a killed command, and the next command removes that folder.
 /// </summary>
 internal sealed class ScratchFolder : IDisposable
 {
@@ -35,7 +35,7 @@ internal sealed class ScratchFolder : IDisposable
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // Its command still runs, or it is another user's.
+                // The folder's command still runs, or the folder belongs to another user.
             }
         }
 

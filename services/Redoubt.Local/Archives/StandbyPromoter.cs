@@ -10,7 +10,10 @@ using Redoubt.Wal;
 
 namespace Redoubt.Local.Archives;
 
-/// <summary>Runs a <see cref="StandbyPromotion"/> in the command: it reads the archive's end, and the supervisor records it.</summary>
+/// <summary>
+/// Promotes a standby cluster by <see cref="StandbyPromotion"/>. The command finds the end of the followed archive and waits until it is
+/// replayed; the supervisor then records the promotion.
+/// </summary>
 internal sealed class StandbyPromoter(ClusterPaths paths, bool isForced) : IPlatform<StandbyPromotion.View, StandbyPromotion.Step>
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100), ProgressInterval = TimeSpan.FromSeconds(5);
@@ -23,7 +26,7 @@ internal sealed class StandbyPromoter(ClusterPaths paths, bool isForced) : IPlat
 
     public Task RunAsync(CancellationToken cancellation) => Workflow.RunAsync(StandbyPromotion.Plan, this, cancellation);
 
-    /// <summary>The supervisor refuses a cluster that follows no archive. With a peer, the agent reads the archive.</summary>
+    /// <summary>The wait is skipped without a followed archive (the supervisor refuses) and with a peer (the agent reads it).</summary>
     public async Task<StandbyPromotion.View> ObserveAsync(CancellationToken cancellation)
     {
         _status = await ControlClient.StatusAsync(paths, cancellation);

@@ -32,7 +32,7 @@ internal sealed class TestRestore(Func<Task<Supervisor>> create) : IPlatform<Res
     private string _state = "";
     private string? _failure;
 
-    /// <param name="source">The cluster that writes it, whose parameters PostgreSQL gets; null: unknown.</param>
+    /// <param name="source">The cluster that writes the archive, whose parameters PostgreSQL gets; null if unknown.</param>
     /// <param name="cancellation">Stops and removes the scratch cluster.</param>
     public static async Task<TestRestoreResult> RunAsync(ArchiveLocator archive, ClusterSpec? source, CancellationToken cancellation)
     {
@@ -71,6 +71,7 @@ internal sealed class TestRestore(Func<Task<Supervisor>> create) : IPlatform<Res
         var segments = status.Processes.SelectMany(process => process.Segments ?? []).ToList();
         var copying = segments.Select(segment => segment.Hydrating).OfType<HydrationReport>().ToList();
         long pages = copying.Sum(report => report.Pages);
+        // _unchanged measures the time since the last progress, in seeding or in copied pages.
         if (_seeding.HasAdvanced(status) || pages > _mostPages || !_unchanged.IsRunning)
         {
             _mostPages = Math.Max(_mostPages, pages);

@@ -17,7 +17,7 @@ internal sealed class BranchCatalog(BranchHost host)
     /// <summary>Why a branch refuses clients while <see cref="IsUndecided"/>.</summary>
     public const string OpenReset = "the outcome of its reset is open until a write quorum of storage answers";
 
-    /// <summary>How long a record that storage does not list stays in use: an interrupted creation may still take effect.</summary>
+    /// <summary>How long a record is kept for a branch that storage does not list: an interrupted creation may still succeed.</summary>
     private static readonly TimeSpan OrphanAge = TimeSpan.FromHours(1);
 
     private readonly SemaphoreSlim _gate = new(1);
@@ -26,12 +26,13 @@ internal sealed class BranchCatalog(BranchHost host)
     private volatile string[] _undecided = [];
     private volatile bool _isInDoubt;
 
-    /// <summary>The list, or which of its branches are being detached, has changed.</summary>
+    /// <summary>Raised when the list, or the set of branches being detached, may have changed.</summary>
     public event Action? Changed;
 
     /// <summary>False until storage has answered.</summary>
     public bool IsKnown => _all is not null;
 
+    /// <summary>True if storage must be asked again: the list is unread, a change's outcome is unknown, or a branch has expired.</summary>
     public bool IsStale => _all is not { } all || _isInDoubt || _undecided.Length > 0 || all.Any(HasExpired);
 
     /// <summary>The branches that have not expired, oldest first.</summary>
@@ -50,7 +51,7 @@ internal sealed class BranchCatalog(BranchHost host)
     /// <summary>True while a creation or a reset of that name may or may not take effect.</summary>
     public bool IsUndecided(string name) => _undecided.Contains(name);
 
-    /// <summary>Runs work that changes branches, or must see none changed, on a list that is current.</summary>
+    /// <summary>Runs work under the catalog's lock, after refreshing a stale list. No other work changes branches meanwhile.</summary>
     /// <exception cref="CliException">Storage does not answer, or the work has failed.</exception>
     public async Task<T> LockedAsync<T>(Func<Task<T>> work, bool refresh = false)
     {
@@ -91,7 +92,7 @@ internal sealed class BranchCatalog(BranchHost host)
             $"{host.Spec.Name} has no branch {UserText.Quote(name)}", $"./redoubt branch list {host.Options} lists them.");
     }
 
-    /// <summary>Closes a branch until the lock is released; from then on the new cluster's files keep it closed.</summary>
+    /// <summary>Closes a branch to clients. Once the lock is released, the new cluster's files keep the branch closed.</summary>
     public void MarkDetaching(string volume, string cluster)
     {
         _detaching = new Dictionary<string, string>(_detaching) { [volume] = cluster };
@@ -161,11 +162,12 @@ internal sealed class BranchCatalog(BranchHost host)
         var gone = (_all ?? []).Where(HasExpired).Select(branch => branch.Volume).ToHashSet();
         string[] undecided = [.. reply.Undecided.Select(branch => branch.Name)];
 
-        // Others read without the lock: a name is closed before the list changes, and opened after.
+        // Readers take no lock, so an undecided name is closed to clients before the list changes, and reopened only afterwards.
         _undecided = [.. _undecided, .. undecided];
         _all = all;
         _isInDoubt = false;
         _undecided = undecided;
+        // A record that storage does not list is deleted if its branch has expired, and otherwise set aside once it is old.
         foreach (string volume in recorded.Except(all.Concat(reply.Undecided).Select(branch => branch.Volume)))
         {
             var record = host.Folder.TryRead(volume);

@@ -47,7 +47,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         });
     }
 
-    /// <summary>Gives the name a new volume of its parent. The old volume stays if that is refused.</summary>
+    /// <summary>Replaces the branch's volume with a new copy of its parent. The old volume stays if storage refuses.</summary>
     public async Task<Branch> ResetAsync(BranchRequest request)
     {
         var old = RequireOpen(await catalog.RequireAsync(request.Name!));
@@ -61,7 +61,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         return made;
     }
 
-    /// <summary>Creates what a reset would, under another name. Null: there is no script or major upgrade to rehearse.</summary>
+    /// <summary>Rehearses a reset on a trial branch of another name. Returns null if there is no script or upgrade to rehearse.</summary>
     public async Task<Branch?> CreateTrialAsync(BranchRequest request, string name)
     {
         var old = RequireOpen(await catalog.RequireAsync(request.Name!));
@@ -138,6 +138,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         return branch;
     }
 
+    /// <summary>The requested expiry in Unix milliseconds; 0 for never, and null if the request names none.</summary>
     private static long? Expiry(BranchRequest request) =>
         request.ExpiresAfterMs is { } ms and not 0 ? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + ms : request.ExpiresAfterMs;
 
@@ -151,6 +152,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         }
     }
 
+    /// <summary>Describes the branch that replaces the old one at a reset. RecordOf builds its record from a volume ID.</summary>
     private (CreateBranchRequest Wanted, Branch? Parent, Func<string, BranchRecord> RecordOf) Successor(Branch old)
     {
         var record = host.Folder.Require(old);
@@ -189,6 +191,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         return maker.Result!.Branch!;
     }
 
+    /// <summary>Sets the branch point in the request. An existing snapshot wins over a time that is spelled the same.</summary>
     private async Task PlaceAsync(CreateBranchRequest wanted, Branch? parent, BranchPoint? at)
     {
         if (at is { Snapshot: { } name } && parent is null && await HasSnapshotAsync(name))

@@ -17,7 +17,7 @@ namespace Redoubt.Local.Branches;
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and no handle.")]
 internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<BranchDemand.View, BranchDemand.Step>
 {
-    /// <summary>Its role in a status.</summary>
+    /// <summary>The role under which a status lists the process.</summary>
     public const string Role = "branch";
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(60);
@@ -46,7 +46,7 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
 
     public string? Failure => _failure;
 
-    /// <summary>What clients learn of the failure before they log in. A script's error can quote rows.</summary>
+    /// <summary>The failure as told to clients that have not logged in. It omits a script's error, which can quote rows.</summary>
     public string? Refusal { get; private set; }
 
     /// <summary>The agent's last report on the branch's major upgrade.</summary>
@@ -79,7 +79,7 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
         {
             if (_process is not null)
             {
-                // The agent notices changed files within seconds. A signal would end one that is still starting.
+                // The agent notices changed files within seconds. A signal would kill an agent that is still starting.
                 _sleepAfterMs = sleepAfterMs ?? _sleepAfterMs;
                 _files.WriteSettings(_sleepAfterMs);
             }
@@ -131,6 +131,7 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
         }
 
         return new BranchDemand.View(
+            // _certified starts with the process, so the compute is wanted only until its first start.
             MayRun: !_stop.IsCancellationRequested, _process is not null, IsWanted: !_certified.IsRunning, _report,
             ReleaseAfter: _sleepAfterMs > 0 ? TimeSpan.FromMilliseconds(2 * _sleepAfterMs) : null);
     }

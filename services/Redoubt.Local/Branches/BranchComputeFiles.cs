@@ -15,7 +15,7 @@ namespace Redoubt.Local.Branches;
 /// <summary>The files and the environment of a branch's compute. It gets no key and no password of its parent.</summary>
 internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
 {
-    /// <summary>Many branches may be awake at once, whatever the cluster itself is given.</summary>
+    /// <summary>Small and independent of the cluster's setting, because many branches may be awake at once.</summary>
     private const string SharedBuffers = "32MB";
 
     /// <summary>The superuser, and the application's role if there is one.</summary>
@@ -24,7 +24,7 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
     public string Folder { get; } = host.Folder.ComputeFolder(branch.Volume);
 
     /// <summary>Writes all files, and returns the definition of the process.</summary>
-    /// <param name="newerBin">The programs of its major version; null: it has the cluster's.</param>
+    /// <param name="newerBin">The folder of PostgreSQL's programs if the branch has a newer major version; else null.</param>
     public ManagedProcess.Definition Prepare(BranchRecord record, string? newerBin)
     {
         _ = UserFolders.CreateInside(Folder);
@@ -79,7 +79,7 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
         return primary with { Name = name, Role = BranchCompute.Role, DataDir = In("data"), Http = http, Environment = environment };
     }
 
-    /// <summary>Writes the files that the agent follows while it runs.</summary>
+    /// <summary>Writes the files that the agent rereads while it runs.</summary>
     public void WriteSettings(long sleepAfterMs)
     {
         string parameters = File.ReadAllText(host.Paths.Parameters) + "\n" + ParametersFile.Line("shared_buffers", SharedBuffers);
@@ -88,7 +88,7 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
         WholeFile.Replace(In("pg_hba.conf"), stored.Hba + LocalAuth.Rules(stored, _ownRoles));
         var gateway = host.Cluster.Gateway.Process?.Is.Environment ?? throw new CliException($"{host.Spec.Name} has no gateway.");
 
-        // A branch pools as its cluster does, and has no replicas.
+        // A branch has its cluster's connection pool settings. It has no replicas, so reads are not routed.
         var cluster = File.Exists(host.Paths.Gateway) ? GatewaySettings.Parse(File.ReadAllText(host.Paths.Gateway)) : null;
         var settings = new GatewaySettings([gateway[Variables.LinkListen]], sleepAfterMs == 0 ? null : sleepAfterMs)
         {

@@ -48,7 +48,7 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
     }
 
     /// <summary>Gives a branch a compute unless it has one.</summary>
-    /// <returns>Null: the branch is gone or closed, or the cluster stops.</returns>
+    /// <returns>The compute; null if the branch is gone or closed to clients, or the cluster is stopping.</returns>
     public BranchCompute? Start(Branch branch)
     {
         lock (_lock)
@@ -70,7 +70,7 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
     }
 
     /// <summary>Starts or wakes a branch's compute, and waits until it is ready, which is after its scripts.</summary>
-    /// <exception cref="CliException">It fails, is kept down by a drill, or has no quorum.</exception>
+    /// <exception cref="CliException">The compute fails, a drill keeps it down, or storage has no quorum.</exception>
     public async Task<ManagedProcess> ReadyAsync(Branch branch)
     {
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(PollInterval * (clock.Elapsed.TotalSeconds > 2 ? 10 : 1), host.Stopping))
@@ -125,7 +125,7 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
         }
     }
 
-    /// <summary>Gives the computes a storage process's new address. A sleeping one learns it at its next poll or wake.</summary>
+    /// <summary>Gives the computes storage's new addresses. A sleeping compute learns them at its next poll or wake.</summary>
     public Task MoveAsync(string segments, bool wakes) =>
         Task.WhenAll(All.Select(c => c.Process).OfType<ManagedProcess>().Select(process => MoveAsync(process, segments, wakes)));
 
@@ -141,7 +141,7 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
         }
     }
 
-    /// <summary>Shuts all down, and starts no more.</summary>
+    /// <summary>Shuts all computes down, and refuses to start any more.</summary>
     public Task CloseAsync()
     {
         lock (_lock)

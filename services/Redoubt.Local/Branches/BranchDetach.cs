@@ -11,8 +11,9 @@ using Redoubt.Wal;
 namespace Redoubt.Local.Branches;
 
 /// <summary>
-/// The source's side of one call of a <see cref="Detach"/>. The branch is closed while it is marked and the new cluster's
-/// <c>cluster.json</c> names it as its source. Before that file is written, nothing has changed. The caller holds the catalog's lock.
+/// Runs the source cluster's part of a <see cref="Detach"/>, for one request. The branch is closed to clients while it has a <c>.detach</c>
+/// file and the new cluster's <c>cluster.json</c> names it as the source. Until that file is written, nothing has changed. The caller holds
+/// the catalog's lock.
 /// </summary>
 internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, BranchComputes computes, BranchChanges changes, string volume)
     : IPlatform<Detach.View, Detach.Step>
@@ -39,10 +40,10 @@ internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, Branc
         return Branch ?? branch;
     }
 
-    /// <summary>Drops the snapshot that the new cluster has read, and then the branch if that cluster has it all.</summary>
+    /// <summary>Drops the snapshot that the new cluster has read, and also the branch if that cluster has copied all of it.</summary>
     public Task EndAsync(string cluster, bool isCopied)
     {
-        // A branch that has been open since the snapshot may have commits that the copy lacks.
+        // The copy is complete only if the branch has stayed closed: a reopened branch may have commits that the copy lacks.
         string? into = catalog.DetachedInto(volume);
         var copy = isCopied && into == cluster ? Detach.Copy.Complete : Detach.Copy.Gone;
         _view = _view with { Copy = copy, IsClosed = true, HasSnapshot = true };

@@ -6,7 +6,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Branches;
 
-/// <summary>A cluster as the branches of one volume see it. It keeps that volume's spec and storage after a major upgrade.</summary>
+/// <summary>The cluster as the branches of one volume see it. Spec and Client stay that volume's, even after a major upgrade.</summary>
 internal sealed class BranchHost(ClusterHost cluster, CancellationToken stopping)
 {
     public ClusterHost Cluster => cluster;
@@ -23,7 +23,7 @@ internal sealed class BranchHost(ClusterHost cluster, CancellationToken stopping
 
     public string Options => cluster.Options;
 
-    /// <summary>Cancelled when the cluster stops, or leaves the volume.</summary>
+    /// <summary>Cancelled when the cluster stops, or switches to another volume.</summary>
     public CancellationToken Stopping => stopping;
 
     public int VersionOf(Branch branch) => branch.PgVersion == 0 ? Spec.Postgres : (int)branch.PgVersion;

@@ -11,7 +11,7 @@ namespace Redoubt.Local.Branches;
 /// <summary>Describes branches for <c>branch list</c>, from storage's entry, the local record and the compute's state.</summary>
 internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, BranchComputes computes)
 {
-    /// <summary>A copy that hangs must not hold up every command on branches.</summary>
+    /// <summary>Short, so that a hung storage copy does not delay every branch command.</summary>
     private static readonly TimeSpan InventoryTimeout = TimeSpan.FromSeconds(1);
 
     public async Task<IReadOnlyList<ListedBranch>> DescribeAsync(IEnumerable<Branch> branches, string? user = null)
@@ -27,7 +27,7 @@ internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, Bran
         });
     }
 
-    /// <summary>Null while there is no branch.</summary>
+    /// <summary>The number of branches and their running computes; null if there is no branch.</summary>
     public async Task<BranchesStatus?> StatusAsync()
     {
         int count = catalog.IsKnown ? catalog.Live.Count : host.Folder.Volumes.Count();
@@ -39,7 +39,7 @@ internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, Bran
     private static string Time(long unixMs) =>
         DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
-    /// <summary>A branch whose record is lost has port 0, which leads nowhere.</summary>
+    /// <summary>The branch's connection URI. If its record is lost, the URI has port 0, on which nothing listens.</summary>
     private string UriOf(BranchRecord? record, string? user, ClusterSpec cluster)
     {
         user ??= record?.Role ?? ClusterLogins.Superuser;

@@ -13,9 +13,10 @@ internal sealed class BranchMaker(
     BranchHost host, BranchCatalog catalog, BranchComputes computes, CreateBranchRequest wanted, Func<string, BranchRecord> recordOf)
     : IPlatform<BranchCreation.View, BranchCreation.Step>
 {
+    /// <summary>How many new volume IDs one command tries.</summary>
     private const int MostVolumes = 3;
 
-    /// <summary>For a point before the horizon storage applies WAL. A repeated request continues that work.</summary>
+    /// <summary>Storage replays WAL for a branch point below the horizon. A timed-out request is repeated for this long.</summary>
     private static readonly TimeSpan ReplayDeadline = TimeSpan.FromMinutes(30);
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private int _volumes;
@@ -57,7 +58,7 @@ internal sealed class BranchMaker(
                 && _clock.Elapsed < ReplayDeadline:
                 break;
             case BranchCreation.Step.ReportOpen:
-                // A commit on the old volume would be lost if the reset took effect after all.
+                // The old volume is closed, because a commit on it would be lost if the reset took effect after all.
                 catalog.MarkUndecided(wanted.Name);
                 await computes.StopAsync(wanted.Replaces);
                 _ = catalog.Require(Result!, wanted.Replaces.Length == 0

@@ -10,7 +10,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Branches;
 
-/// <summary>Keeps the gateway's list of branches current, and starts a compute for each branch for which a client waits there.</summary>
+/// <summary>Keeps the gateway's list of branches current, and starts a branch's compute when a client waits for it there.</summary>
 internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, BranchComputes computes) : IDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(25);
@@ -27,7 +27,7 @@ internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, Bran
     private Dictionary<string, int?> _ports = [];
 
     /// <summary>Waits until the gateway has the list, also while it is starting.</summary>
-    /// <returns>Why it does not; null: it does, or there is nothing to send.</returns>
+    /// <returns>Why the gateway lacks the list; null if it has the list, or there is nothing to send.</returns>
     public async Task<string?> SendAsync(CancellationToken cancellation)
     {
         for (var clock = Stopwatch.StartNew(); catalog.IsKnown && host.Cluster.Gateway.Process is { } gateway;)
@@ -64,7 +64,7 @@ internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, Bran
 
     public void Dispose() => _http.Dispose();
 
-    /// <summary>Keeps one poll for each gateway process, so that the list of an earlier process never counts as current.</summary>
+    /// <summary>Sends the current routes by one long poll per gateway process, so a restarted gateway never counts as informed.</summary>
     private GatewayRoutes? Track(ManagedProcess? gateway, bool listens)
     {
         lock (_gate)
@@ -88,7 +88,7 @@ internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, Bran
                 live.Select(b => new BranchRoute(b.Name, b.Volume) { Refusal = RefusalOf(b), Port = _ports[b.Volume] }));
             if (_routes is null)
             {
-                // A gateway that is only slow is waited for: without the list it refuses the URI that a command is about to print.
+                // The timeout allows for a slow gateway: without the list it would refuse the URI that a command is about to print.
                 var routes = _routes = new GatewayRoutes(_http, $"http://{gateway!.Is.Http}", host.Spec.WithoutTls ? null : Sign, list)
                 {
                     Timeout = TimeSpan.FromSeconds(20),

@@ -15,7 +15,7 @@ internal sealed class LocalBranches : IAsyncDisposable
     private static readonly TimeSpan ShortestRetry = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(2);
 
-    /// <summary>Timers do not count the time that a machine is suspended, and expiry is by the wall clock.</summary>
+    /// <summary>Limits one wait, because expiry is by the wall clock and timers stand still while the machine is suspended.</summary>
     private static readonly TimeSpan LongestWaitForExpiry = TimeSpan.FromMinutes(1);
 
     private readonly CancellationTokenSource _stop;
@@ -42,13 +42,13 @@ internal sealed class LocalBranches : IAsyncDisposable
         _catalog.Changed += _routing.StartWanted;
         Computes.Changed += _routing.StartWanted;
 
-        // It may be a gateway, which has no list yet.
+        // The process that has started may be a gateway, which needs the list of branches.
         host.Spawner.Started += _changed.Raise;
     }
 
     public BranchComputes Computes { get; }
 
-    /// <summary>The names of the branches; those of the records until storage has answered.</summary>
+    /// <summary>The names of the branches. Until storage has answered, they come from the local records.</summary>
     public IReadOnlyList<string> Names => _catalog.IsKnown ? [.. _catalog.Live.Select(branch => branch.Name)] : _host.Folder.Names();
 
     public void Start()
@@ -62,7 +62,7 @@ internal sealed class LocalBranches : IAsyncDisposable
 
     public Task<BranchesStatus?> StatusAsync() => _listing.StatusAsync();
 
-    /// <param name="hasLeft">Whether the command that asks has ended.</param>
+    /// <param name="hasLeft">Tells whether the requesting command has exited.</param>
     public async Task<BranchAnswer> HandleAsync(BranchRequest request, Func<bool>? hasLeft = null)
     {
         try
@@ -118,7 +118,7 @@ internal sealed class LocalBranches : IAsyncDisposable
         var trial = new TrialBranch(_catalog, Computes, _changes, request);
         await trial.RunAsync(_host.Stopping);
 
-        // A trial may take hours, after which the name can be another branch's.
+        // A trial may take hours, so the reset is refused if the name now has another volume or the command has exited.
         return await ChangeAsync(() =>
             trial.Rehearsed is { } volume && (_catalog.Find(request.Name!)?.Volume != volume || hasLeft?.Invoke() == true)
                 ? throw new CliException($"Branch {request.Name} was replaced or deleted while its scripts were tried, and is not reset.")
@@ -176,7 +176,7 @@ internal sealed class LocalBranches : IAsyncDisposable
         return new BranchAnswer([]);
     });
 
-    /// <summary>Describes branches once their URIs work.</summary>
+    /// <summary>Makes the branches reachable, by starting a gateway if needed and sending it the routes, and describes them.</summary>
     private async Task<BranchAnswer> AnswerAsync(IReadOnlyList<Branch> branches, string? user = null)
     {
         string? notice = branches.Count > 0 ? await AddGatewayAsync() : null;

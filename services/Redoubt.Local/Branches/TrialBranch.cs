@@ -61,7 +61,7 @@ internal sealed class TrialBranch(BranchCatalog catalog, BranchComputes computes
         }
     }
 
-    /// <summary>A later command for the same branch may have replaced this one's trial.</summary>
+    /// <summary>Deletes the trial branch, unless a later command for the same branch has replaced it with its own.</summary>
     private async Task DeleteAsync() => await catalog.LockedAsync(async () =>
     {
         if (catalog.Find(_name) is { } found && (_trial ?? found).Volume == found.Volume)

@@ -6,8 +6,9 @@ namespace Redoubt.Local.Children;
 /// <summary>Finds out why a process exits or does not start, from its standard error and exit statuses. Thread-safe.</summary>
 internal sealed partial class ExitRecord
 {
-    /// <summary>After so many equal exits in a row, without being ready in between, a process counts as unable to start.</summary>
+    /// <summary>A process counts as unable to start after this many exits with the same status, without being ready in between.</summary>
     private const int CrashLoopExits = 3;
+    /// <summary>A process killed by signal N has the exit status 128 + N. Signal 6 is SIGABRT.</summary>
     private const int Signalled = 128;
     private const int Abort = 6;
     private readonly Lock _gate = new();
@@ -25,7 +26,7 @@ internal sealed partial class ExitRecord
     /// <summary>Whether the process keeps exiting in the same way.</summary>
     public bool IsCrashLoop => Volatile.Read(ref _exits) >= CrashLoopExits;
 
-    /// <summary>Takes a line of standard error: an event of the log as text or JSON, or a plain sentence.</summary>
+    /// <summary>Notes a line of standard error: a log event as text or JSON, or a plain sentence, which counts as an error.</summary>
     public void Read(string line)
     {
         // The rest of a stack trace.
@@ -51,12 +52,13 @@ internal sealed partial class ExitRecord
         }
     }
 
-    /// <summary>The run has ended without being asked to.</summary>
+    /// <summary>Records an exit that nobody asked for.</summary>
     public void Exited(int status)
     {
         lock (_gate)
         {
-            // A signal ends a process without a word, so an earlier error is not the reason; the runtime does explain an abort.
+            // A process prints nothing when a signal kills it, so an earlier error is not the reason. Only before SIGABRT does .NET
+            // explain.
             _reason = status > Signalled && (status != Signalled + Abort || _error is null)
                 ? $"killed by signal {status - Signalled}"
                 : _error ?? $"exited with status {status}";
@@ -97,6 +99,7 @@ internal sealed partial class ExitRecord
         }
     }
 
+    // Matches a log line of the form "2026-01-02 03:04:05.678 warn: Category[12] message".
     [GeneratedRegex(@"^[\d-]+ [\d:.]+ (?<level>[a-z]{4}): \S+\[-?\d+\] (?<message>.*)")]
     private static partial Regex TextEvent();
 }

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Redoubt.Local.Children;
 
-/// <summary>Reads the log of one process line by line, from its rotated part on, and across later rotations.</summary>
+/// <summary>Reads the log of one process line by line: first <c>NAME.log.1</c>, then <c>NAME.log</c>, following rotations.</summary>
 /// <param name="path">The current file, <c>NAME.log</c>.</param>
 internal sealed partial class LogReader(string path) : IDisposable
 {
@@ -11,13 +11,13 @@ internal sealed partial class LogReader(string path) : IDisposable
     private StreamReader? _reader = Open(path + ".1") ?? Open(path);
     private string _time = "";
 
-    /// <summary>The lines since the last call, each with a text to sort by: its time, or that of the last line that had one.</summary>
+    /// <summary>The lines since the last call, each with its timestamp for sorting. A line without one gets the previous line's.</summary>
     /// <param name="final">Whether a last line without its line break counts too.</param>
     public IEnumerable<(string Time, string Text)> Read(bool final)
     {
         for (_reader ??= Open(path); _reader is not null; _reader = Open(path))
         {
-            // Asked first: a file that has been replaced grows no more, so nothing is lost behind its end.
+            // Checked before reading: a rotated file no longer grows, so reading it to its end afterwards misses nothing.
             bool replaced = IsReplaced((FileStream)_reader.BaseStream);
             for (int next; (next = _reader.Read()) >= 0;)
             {
@@ -72,6 +72,7 @@ internal sealed partial class LogReader(string path) : IDisposable
         return (_time, line);
     }
 
+    // Matches a date and time, such as 2026-01-02 03:04:05.678, at most 20 characters from the start of the line.
     [GeneratedRegex(@"(?<=^.{0,20})[0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9:]{8}(\.[0-9]+)?")]
     private static partial Regex Time();
 }

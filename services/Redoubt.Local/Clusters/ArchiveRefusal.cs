@@ -1,8 +1,8 @@
 namespace Redoubt.Local.Clusters;
 
 /// <summary>
-/// A file that exists while storage refuses the cluster's archive, so that a stopped cluster knows it too. It names the archive and its
-/// key file, and says nothing of another one (docs/decisions/0234).
+/// A marker file that exists while storage refuses the cluster's archive, so that commands know this while the cluster is stopped. The file
+/// names the archive and its key file, and applies only to that pair (docs/decisions/0234).
 /// </summary>
 internal static class ArchiveRefusal
 {
@@ -39,12 +39,12 @@ internal static class ArchiveRefusal
         }
         catch (IOException)
         {
-            // A full disk must not take the status away. The next one tries again.
+            // A full disk must not make the status fail. The next status tries again.
         }
     }
 
     private static string FileOf(ClusterPaths paths, ClusterSpec spec) => Path.Combine(paths.For(spec).VolumeFiles, "archive-refused");
 
-    /// <remarks>The 1 is the format.</remarks>
+    /// <remarks>The leading 1 is the file's format version.</remarks>
     private static string TextOf(ClusterSpec spec) => $"1 {spec.Archive}\n{spec.ArchiveKey}\n";
 }

@@ -20,7 +20,7 @@ internal sealed class BranchFolder(ClusterPaths paths)
     /// <summary>The volumes that have a record.</summary>
     public IEnumerable<string> Volumes => Entries("*.json").Select(file => Path.GetFileNameWithoutExtension(file)).Where(IsVolume);
 
-    /// <summary>The cluster itself must never listen on one of these, or a branch's URI would lead to it.</summary>
+    /// <summary>The branches' ports. The cluster must never listen on one of them, or a branch's URI would lead to the cluster.</summary>
     public IReadOnlySet<int> Ports => Volumes.Select(volume => TryRead(volume)?.Port ?? 0).ToHashSet();
 
     public string RecordFile(string volume) => Path.Combine(paths.Branches, volume + ".json");
@@ -30,7 +30,7 @@ internal sealed class BranchFolder(ClusterPaths paths)
     /// <summary>Has the superuser's password while the branch has a compute.</summary>
     public string PasswordFile(string volume) => Path.Combine(ComputeFolder(volume), "superuser-password");
 
-    /// <summary>Null: it is missing or damaged.</summary>
+    /// <summary>Reads a branch's record; null if the file is missing or damaged.</summary>
     public BranchRecord? TryRead(string volume)
     {
         try
@@ -58,10 +58,10 @@ internal sealed class BranchFolder(ClusterPaths paths)
         NativeIo.SyncDirectory(paths.Branches);
     }
 
-    /// <summary>Claims the branches' ports, before any other is drawn. A branch whose port is in use, or that has none, gets one.</summary>
+    /// <summary>Reserves the branches' ports, before others are chosen. A branch whose port is taken or missing gets a new one.</summary>
     public void KeepPorts()
     {
-        // An interrupted reset leaves two records of one branch.
+        // Records are grouped by name, because an interrupted reset leaves two records of one branch.
         var records = Volumes.Select(volume => (Volume: volume, Record: TryRead(volume)!)).Where(each => each.Record is not null);
         var kept = new HashSet<int>();
         foreach (var branch in records.GroupBy(each => each.Record.Name).Where(b => !IsKept(b.First().Record.Port)).ToList())
@@ -76,7 +76,7 @@ internal sealed class BranchFolder(ClusterPaths paths)
         bool IsKept(int port) => kept.Add(port) && FreePorts.TryKeep(port);
     }
 
-    /// <summary>Whether only the folder of a stopped compute has the branch's unlogged tables.</summary>
+    /// <summary>Whether the rows of the branch's unlogged tables exist only in its stopped compute's folder, and not in storage.</summary>
     public bool HasUnsavedRows(string volume) =>
         File.Exists(Path.Combine(ComputeFolder(volume), "data", Control.Environments.ComputeEnvironment.UnsavedMark));
 
@@ -118,8 +118,8 @@ internal sealed class BranchFolder(ClusterPaths paths)
     }
 
     /// <summary>
-    /// The volumes that are being detached, with their new clusters. The mark of one whose cluster is gone is removed for good: the
-    /// branch opens, and must not be deleted if that cluster comes back.
+    /// Maps each volume that is being detached to its new cluster's name. If that cluster is gone, the <c>.detach</c> file is deleted: the
+    /// branch reopens, and must not be deleted should the cluster come back.
     /// </summary>
     public Dictionary<string, string> SettleDetaching()
     {
@@ -149,7 +149,7 @@ internal sealed class BranchFolder(ClusterPaths paths)
         return [.. records.Select(r => r.Name).Distinct().Order(StringComparer.Ordinal)];
     }
 
-    /// <summary>Deletes what the computes of a supervisor that was killed have left.</summary>
+    /// <summary>Kills the PostgreSQL processes that a killed supervisor has left, and deletes folders without unsaved rows.</summary>
     public void DeleteComputeFolders()
     {
         foreach (string folder in Entries("*").Where(entry => IsVolume(Path.GetFileName(entry)) && Directory.Exists(entry)))

@@ -16,7 +16,7 @@ internal sealed record BranchRecord
 
     public required string Name { get; init; }
 
-    /// <summary>Its first volume. A reset keeps it, so it tells a branch that was reset from a new one of the same name.</summary>
+    /// <summary>The branch's first volume ID. It survives a reset, and so tells a reset branch from a new one of that name.</summary>
     public required string Lineage { get; init; }
 
     /// <summary>The parent's <see cref="Lineage"/>; null: the parent is the cluster, or is not known.</summary>
@@ -26,16 +26,16 @@ internal sealed record BranchRecord
 
     public required string AppPassword { get; init; }
 
-    /// <summary>Where the gateway serves it, and nothing else. A record of 0.4.0 gets one at the cluster's next start.</summary>
+    /// <summary>The gateway's port for this branch alone. A record from release 0.4.0 gets one at the cluster's next start.</summary>
     public int Port { get; init; }
 
-    /// <summary>The role in its URI, which its scripts have made an ordinary one; null: the superuser.</summary>
+    /// <summary>The non-superuser role in the URI of a branch with scripts; null means the superuser.</summary>
     public string? Role { get; init; }
 
     /// <summary>The idle time before its compute sleeps; 0: never.</summary>
     public required long SleepAfterMs { get; init; }
 
-    /// <summary>As storage has it, for commands on a stopped cluster; 0: never.</summary>
+    /// <summary>A copy of storage's expiry time, for commands on a stopped cluster; 0 means never.</summary>
     public long ExpiresUnixMs { get; init; }
 
     /// <summary>The scripts of its ancestors, oldest first, then its own.</summary>

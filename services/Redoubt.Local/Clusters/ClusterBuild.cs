@@ -10,10 +10,10 @@ namespace Redoubt.Local.Clusters;
 internal static class ClusterBuild
 {
     /// <summary>
-    /// The folder of programs for the next start: the user's choice, else the last start's, else that of the cluster that it is restored
-    /// from, else this machine's default. That also takes the place of a deleted download, and of a build that no release has recorded.
+    /// Returns the folder of PostgreSQL's programs for the next start: the user's choice, else the last start's, else the restore source's,
+    /// else this machine's default. The default also replaces a missing build that was a download or is not in the spec.
     /// </summary>
-    /// <exception cref="CliException">It is gone or in doubt, the chosen one has another version, or a download failed.</exception>
+    /// <exception cref="CliException">The build is gone, ambiguous or of another version, or a download failed.</exception>
     public static async Task<string> ResolveAsync(ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation)
     {
         int major = spec.Postgres;
@@ -32,7 +32,7 @@ internal static class ClusterBuild
         bool IsUnrecorded(string bin) => spec.BuildOf(major) is null && bin == LastRun(spec, paths);
     }
 
-    /// <summary>A line for the user; null: the next start has the build of the last one.</summary>
+    /// <summary>A notice that the next start uses another build than the last start; null if it does not.</summary>
     public static async Task<string?> DescribeChangeAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation) =>
         Last(spec, paths) is { } last && await ResolveAsync(spec, paths, _ => { }, cancellation) is var next && !Same(last, next)
             ? $"{spec.Name} changes from the PostgreSQL in {last}{(PostgresFolders.HasServer(last) ? "" : ", which is gone,")} "
@@ -67,11 +67,11 @@ internal static class ClusterBuild
             + $"set REDOUBT_PG_BIN_{spec.Postgres} to its folder, and repeat the command.");
     }
 
-    /// <summary>By the URL, because a branch's backup outlasts the branch and its record.</summary>
+    /// <summary>Whether the URL is a branch backup of that cluster. URLs are compared, since a backup outlasts its branch.</summary>
     private static bool BacksUpBranchesTo(ClusterSpec source, string url) => source.Archive is { } archive
         && url.StartsWith(BranchArchive.UrlOf(archive, "").Split('?')[0], StringComparison.Ordinal);
 
-    /// <summary>Up to release 0.4.0, only the primary's <c>postmaster.opts</c> has the build.</summary>
+    /// <summary>Reads the last build from the primary's <c>postmaster.opts</c>. Releases up to 0.4.0 recorded it nowhere else.</summary>
     private static string? LastRun(ClusterSpec spec, ClusterPaths paths)
     {
         string data = Path.Combine(paths.For(spec).DataOf(spec.Primary), "pgdata");

@@ -9,10 +9,12 @@ namespace Redoubt.Local.Clusters;
 /// <summary>Reads <c>cluster.json</c> in each of its formats.</summary>
 internal static class ClusterFile
 {
-    /// <summary>The first format with a <see cref="StoredSpec"/>. Raise it for a member that no release may ignore or drop.</summary>
+    /// <summary>
+    /// The current format, and the first with a <see cref="StoredSpec"/>. Raise it for a member that no release may drop.
+    /// </summary>
     public const int Format = 6;
 
-    /// <summary>A member that the file lacks gets its default.</summary>
+    /// <summary>Reads the file, and upgrades an older format. A member that the file lacks gets its default.</summary>
     /// <exception cref="CliException">It is damaged, or has a newer format.</exception>
     public static ClusterSpec Read(string file)
     {
@@ -32,7 +34,7 @@ internal static class ClusterFile
         }
         catch (Exception e) when (e is JsonException or ArgumentException or InvalidOperationException or FormatException)
         {
-            // JsonNode throws the last three for a member that is there twice, or has the wrong type.
+            // JsonNode throws the last three exception types for a duplicate member or one of the wrong type.
             string folder = Path.GetDirectoryName(file)!.Replace("'", @"'\''", StringComparison.Ordinal);
             throw new CliException(
                 $"{file} is damaged ({e.Message})",
@@ -47,7 +49,7 @@ internal static class ClusterFile
         _ => throw new JsonException("its format is not a positive number"),
     };
 
-    /// <summary>The generated deserializer sets a missing init-only property to null or 0, and ignores its initializer.</summary>
+    /// <summary>Fills in missing members. The generated deserializer would make them null or 0, ignoring the initializers.</summary>
     private static void AddDefaults(JsonObject members)
     {
         if (members["name"] is null || members["volume"] is null)
@@ -62,7 +64,7 @@ internal static class ClusterFile
         }
     }
 
-    /// <summary>Formats 1 to 5 have a member of their own for each setting, and a flag for those that a manifest has declared.</summary>
+    /// <summary>Converts formats 1 to 5, which have one member per setting, and a flag on those that a manifest has declared.</summary>
     private static ClusterSpec Upgrade(ClusterSpec spec, JsonObject old)
     {
         var declared = JsonNode.Parse((string?)old["declared"] ?? "{}")!;
@@ -72,6 +74,7 @@ internal static class ClusterFile
             .With("databases", declared["databases"])
             .With("settings", old["settings"])
             .With("compute.prefetchMemory", (int?)old["prefetchMb"] is { } mebibytes ? $"{mebibytes}Mi" : null);
+        // A setting that no manifest has declared came from a command-line option, and is stored as such.
         void Set(string path, JsonNode? value, JsonNode? isDeclared) =>
             stored = (bool?)isDeclared == true || value is null ? stored.With(path, value) : stored.WithOption(path, value);
 

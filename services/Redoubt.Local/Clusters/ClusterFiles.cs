@@ -9,10 +9,10 @@ namespace Redoubt.Local.Clusters;
 /// <summary>The files that the processes of a local cluster read: what a ConfigMap and Secrets are on Kubernetes.</summary>
 internal static class ClusterFiles
 {
-    /// <summary>PostgreSQL lets only a superuser subscribe to a server that asks for no password.</summary>
+    /// <summary>A pg_hba.conf rule for import roles: only a superuser may subscribe to a server that asks for no password.</summary>
     private const string Subscribers = "host all /^redoubt_import_ all scram-sha-256\n";
 
-    /// <summary>Writes all of them, before the processes start.</summary>
+    /// <summary>Writes all files, before the processes start.</summary>
     public static void Write(ClusterSpec spec, ClusterPaths paths)
     {
         Directory.CreateDirectory(paths.Logs);
@@ -26,8 +26,8 @@ internal static class ClusterFiles
         _ = WriteConfiguration(spec, paths);
     }
 
-    /// <summary>Writes the files that agents follow while they run, each whole or not at all.</summary>
-    /// <returns>The SHA-256 of the parameters file, by which an agent's status says that it has judged parameters and rules.</returns>
+    /// <summary>Atomically replaces each file that the agents reread while they run.</summary>
+    /// <returns>The parameters file's SHA-256. An agent reports it once it has evaluated the parameters and HBA rules.</returns>
     public static string WriteConfiguration(ClusterSpec spec, ClusterPaths paths, bool imports = false)
     {
         WholeFile.Replace(paths.Declared, spec.Declared ?? "{}");

@@ -41,7 +41,7 @@ internal static partial class ClusterFolder
     /// <summary>Whether an entry of that name in a cluster's folder is the folder of a process.</summary>
     public static bool IsOfProcess(string name) => ProcessFolder().IsMatch(name);
 
-    /// <summary>The targets of process folders that are links. A deletion follows no link, since a copy of the cluster shares it.</summary>
+    /// <summary>The targets of process folders that are symbolic links. Deletion spares them, as a copied cluster shares them.</summary>
     public static List<string> LinkedFolders(ClusterPaths paths) =>
     [
         .. new DirectoryInfo(paths.Folder).EnumerateDirectories().Where(entry => IsOfProcess(entry.Name))
@@ -55,7 +55,7 @@ internal static partial class ClusterFolder
         TenantClaims.ReleaseAll(paths);
         StoredFormats.RemoveSharedSecret(paths);
 
-        // Before the disks, or a repetition would take them for unmounted.
+        // The marker goes before the data. Otherwise a repeated destroy would take the emptied disks for unmounted ones.
         File.Delete(paths.VolumeMarker);
         string prepared = InPlaceRecord.Prepared(paths).Folder;
         _ = Directory.Exists(prepared) ? Folders.Delete(prepared) : null;
@@ -85,7 +85,7 @@ internal static partial class ClusterFolder
         return (mounts, [.. foreign.Where(name => name != LostAndFound).Order(StringComparer.Ordinal)]);
     }
 
-    /// <summary>Deletes a stopped cluster's volume, and what names it. Its settings, passwords, CA and logs stay.</summary>
+    /// <summary>Deletes a stopped cluster's volume and the files that refer to it. The settings, passwords, CA and logs stay.</summary>
     public static void DeleteVolume(ClusterPaths paths)
     {
         TenantClaims.ReleaseAll(paths);
@@ -125,6 +125,7 @@ internal static partial class ClusterFolder
     private static List<string> DeleteEntries(string folder, Regex names) => !Directory.Exists(folder) ? []
         : [.. new DirectoryInfo(folder).GetFileSystemInfos().Where(entry => names.IsMatch(entry.Name)).SelectMany(DeleteEntry)];
 
+    // These patterns match the names that Redoubt creates: in the home folder, and in a cluster's folder and its subfolders.
     [GeneratedRegex(@"^(bin|build|images|lib|postgres-\d+|releases|test-logs|tools)\z")]
     private static partial Regex HomeFolder();
 

@@ -5,7 +5,11 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Local.Clusters;
 
-/// <summary>The passwords of a local cluster, and the files with which commands log in to it and verify it.</summary>
+/// <summary>
+/// The passwords of a local cluster, and the files with which commands log in and verify the server. The superuser's password has up to
+/// four files: <c>superuser</c>, which the agent sets in PostgreSQL; <c>.login</c>, which is only for logging in; <c>.generated</c>, a copy
+/// of a password that Redoubt made up; and <c>.pgpass</c>, for libpq.
+/// </summary>
 internal sealed partial class ClusterLogins(ClusterPaths paths)
 {
     public const string Superuser = "postgres", PassFileExtension = ".pgpass";
@@ -19,7 +23,7 @@ internal sealed partial class ClusterLogins(ClusterPaths paths)
     /// <summary>The folder for <see cref="ServerProof"/>; null: the cluster is not verified.</summary>
     public string? ProofFolder => ProofFolderOf(PassFile);
 
-    /// <summary>The superuser's password, if URIs need it and may show it. A Secret's stays out of logs and statuses.</summary>
+    /// <summary>The superuser's password for URIs, if they need one and it is generated. A password from a Secret is never shown.</summary>
     public string? Shown => PassFile is not null && Plain(Login) is { } password && password == Plain(Generated) ? password : null;
 
     /// <summary>The file with the superuser's password for the cluster's own processes.</summary>
@@ -30,7 +34,7 @@ internal sealed partial class ClusterLogins(ClusterPaths paths)
 
     private string Generated => _secrets.SuperuserPassword + ".generated";
 
-    /// <summary>The superuser's password as far as it is known. Unlike the agent's file it sets none, so a standby can have it.</summary>
+    /// <summary>The file with the password for logging in. The agent never applies this file, so a standby cluster can have it.</summary>
     private string Login => _secrets.SuperuserPassword + LoginExtension;
 
     /// <inheritdoc cref="PasswordFile"/>
@@ -49,7 +53,7 @@ internal sealed partial class ClusterLogins(ClusterPaths paths)
 
     public static string PassLine(string role, string password) => $"*:*:*:{Escape(role)}:{Escape(password)}\n";
 
-    /// <summary>Null: no rule asks for one, or it is not known.</summary>
+    /// <summary>A role's password; null if no rule asks for one, or it is not known.</summary>
     public string? PasswordOf(string role, ClusterSpec spec) => PassFile is null ? null : Known(spec).GetValueOrDefault(role);
 
     /// <summary>Generates the passwords that are missing, and writes the files. The cluster's CA must exist.</summary>
@@ -89,8 +93,8 @@ internal sealed partial class ClusterLogins(ClusterPaths paths)
         }
     }
 
-    /// <summary>Gives a copy of the database its superuser's password, where the commands could not log in without it.</summary>
-    /// <param name="copy">Keeps a password that its own manifest has given.</param>
+    /// <summary>Passes the superuser's password to a new cluster made from this one, if commands need it to log in.</summary>
+    /// <param name="copy">The new cluster. It keeps a password that its own manifest has given.</param>
     /// <param name="password">The password of a branch; null: the cluster's.</param>
     public void PassTo(ClusterPaths copy, string? password = null)
     {
@@ -105,7 +109,7 @@ internal sealed partial class ClusterLogins(ClusterPaths paths)
     private static string Escape(string text) =>
         text.Replace(@"\", @"\\", StringComparison.Ordinal).Replace(":", @"\:", StringComparison.Ordinal);
 
-    /// <summary>Null: the file has none, or only a verifier.</summary>
+    /// <summary>The plain-text password in a file; null if the file is missing, is empty or holds a SCRAM verifier.</summary>
     private static string? Plain(string file) => SecretFolder.Read(file)?.TrimEnd('\r', '\n') is [_, ..] text
         && !text.StartsWith("SCRAM-SHA-256$", StringComparison.Ordinal) ? text : null;
 
@@ -118,7 +122,7 @@ internal sealed partial class ClusterLogins(ClusterPaths paths)
         _ = _secrets.Write(_secrets.SuperuserPassword, SecretFolder.Read(Generated));
     }
 
-    /// <summary>A standby cluster has its source's password, which may change. Only a Secret may replace it at a promotion.</summary>
+    /// <summary>Copies the source's password, which may change, into a standby's login file. Only a Secret's is set at promotion.</summary>
     private void Follow(Guid source, ClusterSpec spec)
     {
         if (IsGiven && Plain(_secrets.SuperuserPassword) is { } given && given == Plain(Generated))
@@ -150,7 +154,10 @@ internal sealed partial class ClusterLogins(ClusterPaths paths)
             .DistinctBy(each => each.Role).ToDictionary(each => each.Role!, each => each.Password!);
     }
 
-    /// <summary>Empty with a user's own certificate. SCRAM then proves the server, which a cluster that trusts may not ask for.</summary>
+    /// <summary>
+    /// The CA certificates that verify the server. With a user's own certificate the text is empty and SCRAM verifies the server. Null
+    /// means no verification: without TLS, or with such a certificate and trust authentication, which may skip SCRAM.
+    /// </summary>
     private string? Authorities(ClusterSpec spec) => spec switch
     {
         { WithoutTls: true } => null,

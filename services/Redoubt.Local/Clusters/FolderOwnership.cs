@@ -3,8 +3,8 @@ using Redoubt.Local.Children;
 namespace Redoubt.Local.Clusters;
 
 /// <summary>
-/// Whether a cluster's folder may run its volumes in pools. A copy, a backup and a move to another file system look alike, so only the
-/// user makes one of them the owner.
+/// Decides whether a cluster's folder owns its volumes in storage pools, and so may run them. A copy, a backup and a folder moved to
+/// another file system look alike, so only the user can make one of them the owner, with <c>storage-pool adopt</c>.
 /// </summary>
 internal sealed class FolderOwnership(ClusterPaths paths, ClusterSpec spec)
 {
@@ -16,7 +16,7 @@ internal sealed class FolderOwnership(ClusterPaths paths, ClusterSpec spec)
 
     private string Id => field ??= PoolOwners.IdOf(paths);
 
-    /// <summary>Whether the folder names a volume. A claim alone does not count once its present volume has been replaced.</summary>
+    /// <summary>Whether the spec or a claim names the volume. Claims do not count once the spec's own volume has been replaced.</summary>
     public bool Knows(Guid volume) => spec.Has(volume) || (_claims.Exists(claim => claim.Volume == volume)
         && !_claims.Exists(claim => claim.Volume == spec.Volume && claim.Registered().ReplacedBy is not null));
 
@@ -42,7 +42,7 @@ internal sealed class FolderOwnership(ClusterPaths paths, ClusterSpec spec)
         RequireNewest();
     }
 
-    /// <summary>Refuses a folder that is older than a volume it owns, also for deletion: the newest folder may need its volumes.</summary>
+    /// <summary>Refuses an outdated folder, which owns a volume that it does not know. That applies to deletion too.</summary>
     public void RequireNewest()
     {
         foreach (var pool in _claims.Select(claim => claim.Pool()).Distinct())
@@ -57,8 +57,8 @@ internal sealed class FolderOwnership(ClusterPaths paths, ClusterSpec spec)
         }
     }
 
-    /// <summary>Gives the folder all volumes that its former self has in a pool, also those that it does not know.</summary>
-    /// <exception cref="CliException">It has no copy there, or the owner exists.</exception>
+    /// <summary>Makes this folder the owner of all the former owner's volumes in a pool, including those that it does not know.</summary>
+    /// <exception cref="CliException">The cluster has no copy in the pool, or the owning folder still exists.</exception>
     public void Adopt(PoolPaths pool)
     {
         if (!_claims.Exists(claim => claim.Pool() == pool))
@@ -66,7 +66,7 @@ internal sealed class FolderOwnership(ClusterPaths paths, ClusterSpec spec)
             throw new CliException($"The cluster in {paths.Folder} has no copy in the storage pool {pool.Title}.");
         }
 
-        // The unknown ones come first, so that an interrupted run can be repeated.
+        // Volumes that this folder does not know are transferred first, so that an interrupted run can be repeated.
         var owners = new PoolOwners(pool);
         var former = OtherOwners().FindAll(owner => owner.Pool() == pool);
         var theirs = owners.All().Where(each => former.Exists(owner => owner.OwnerId == each.OwnerId)).OrderBy(each => Knows(each.Volume));

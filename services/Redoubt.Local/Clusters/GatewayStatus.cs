@@ -24,7 +24,7 @@ internal static class GatewayStatus
         };
     }
 
-    /// <summary>Why the gateway of a status, which is its last process, serves no clients; null: it does.</summary>
+    /// <summary>Why the gateway serves no clients; null if it does. The gateway must be the last process in the status.</summary>
     public static string? Problem(ClusterStatus status, GatewayReport? report) => status.Processes switch
     {
         [.., { State: not ProcessStates.Ready, Message: { } why } gateway] => $"the gateway is {gateway.State}: {why}",

@@ -11,18 +11,18 @@ internal sealed class ImportFolder(ClusterPaths paths)
 {
     public string OrderFile => Path.Combine(paths.Folder, "import-order.json");
 
-    /// <summary>Holds the password. Only the owner can read it.</summary>
+    /// <summary>The file with the other server's URI. It includes the password, so only the file's owner can read it.</summary>
     public string UriFile => Path.Combine(paths.Folder, "import-uri");
 
-    /// <summary>An export and reverse replication decode this cluster's WAL, and a cutover has no time for a restart.</summary>
+    /// <summary>Whether to run with wal_level = logical: an export and reverse replication need it, and a cutover cannot restart.</summary>
     public bool NeedsLogical => Order is { Goal: not ImportGoal.Check, Method: ImportMethod.Logical };
 
-    /// <summary>Null: none is in force.</summary>
+    /// <summary>The order that the agent is to carry out; null if there is none.</summary>
     public ImportOrder? Order => Read(OrderFile, ImportOrder.Parse);
 
     public string? Uri => SecretFolder.Read(UriFile);
 
-    /// <summary>As of its last change of phase. It stays when the order is gone; null: there never was one.</summary>
+    /// <summary>The status at the last change of phase. It outlives the order, and is null if there never was an import.</summary>
     public ImportStatus? Status => Read(StatusFile, text => JsonSerializer.Deserialize(text, FileJson.Indented.ImportStatus));
 
     private string StatusFile => Path.Combine(paths.Folder, "import-status.json");

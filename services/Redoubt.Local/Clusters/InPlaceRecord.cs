@@ -4,10 +4,10 @@ using Redoubt.Processes;
 namespace Redoubt.Local.Clusters;
 
 /// <summary>
-/// An unfinished in-place restore (docs/decisions/0232). It is a file of the restored cluster, whose folder is prepared beside the
-/// cluster's and then takes its place. So the names of the folders tell how far the restore has come.
+/// Records an unfinished in-place restore (docs/decisions/0232). The record is a file in the restored cluster's folder, which is prepared
+/// as <c>.NAME.restoring</c> and then renamed to <c>NAME</c>. The folders' names thus show how far the restore has come.
 /// </summary>
-/// <param name="Replaces">The volume that it had.</param>
+/// <param name="Replaces">The cluster's volume before the restore.</param>
 /// <param name="Kept">Name and folder name of the stopped cluster that keeps that volume.</param>
 /// <param name="Request">The archive and the target as they were typed, by which a repeated command is recognized.</param>
 internal sealed record InPlaceRecord(int Format, string Name, Guid Replaces, string Kept, string Lsn, string Request)

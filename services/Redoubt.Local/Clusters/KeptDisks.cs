@@ -7,7 +7,7 @@ namespace Redoubt.Local.Clusters;
 /// <summary>Inspects a kept volume's copies by their files, while its storage does not run.</summary>
 internal static class KeptDisks
 {
-    /// <summary>Changes when a file of any copy is removed, written or put back; null: the files cannot be listed.</summary>
+    /// <summary>A hash of the names, sizes and modification times of all copies' files; null if they cannot be listed.</summary>
     public static string? Fingerprint(ClusterPaths paths, ClusterSpec volume)
     {
         try
@@ -32,7 +32,7 @@ internal static class KeptDisks
         DiskOf(kept.In(spec), copy) != DiskOf(spec, copy)
         || VolumeFolders.OtherDisks(paths, DiskOf(spec, copy)).Any(disk => VolumeFolders.DataIn(disk, kept.VolumeFolder).Any()));
 
-    /// <summary>The folders of a cluster's disks and pools that lack data although it has had a database: perhaps mount points.</summary>
+    /// <summary>The disk and pool folders that lack data although the cluster has had a database. They may be unmounted.</summary>
     public static List<string> Absent(ClusterPaths paths, ClusterSpec spec)
     {
         if (!(spec.Kept ?? []).Select(kept => kept.In(spec)).Append(spec).Any(volume => File.Exists(paths.For(volume).VolumeMarker)))
@@ -40,7 +40,7 @@ internal static class KeptDisks
             return [];
         }
 
-        // A pool keeps the order to delete a copy until its node has the disk.
+        // A pooled copy needs only its pool's folder: the pool keeps a deletion order until the node has its disk again.
         var pools = spec.Disks.Select(disk => TenantClaims.Of(spec, paths, disk)?.Pool()).OfType<PoolPaths>().Distinct();
         return
         [
@@ -56,7 +56,7 @@ internal static class KeptDisks
         VolumeFolders.DeleteData(folder, name);
     }
 
-    /// <summary>Storage that has started in a mount point leaves files there, but neither WAL nor pages.</summary>
+    /// <summary>Whether a folder has neither WAL nor pages. Storage that was started on an empty mount point leaves other files.</summary>
     private static bool LacksData(string folder) => !Directory.Exists(folder)
         || !new DirectoryInfo(folder).EnumerateFiles("*", new EnumerationOptions { RecurseSubdirectories = true })
             .Any(file => file is { Extension: ".sst" } or { Extension: ".log", Directory.Name: "log" });

@@ -3,7 +3,7 @@ using Redoubt.Control.Restores;
 namespace Redoubt.Local.Clusters;
 
 /// <summary>A volume that a cluster had before a major upgrade or a rollback. It is kept for as long as one of its snapshots is.</summary>
-/// <param name="Volume">Its id. This and the next six are as they were in the <see cref="ClusterSpec"/>.</param>
+/// <param name="Volume">The volume's ID. This and the next six parameters are copied from the <see cref="ClusterSpec"/>.</param>
 /// <param name="Folders">The disks that have replaced earlier ones.</param>
 /// <param name="PageCopies">Copies that hold each page; null: all.</param>
 /// <param name="Snapshots">Oldest first. The last one is its last state.</param>
@@ -17,13 +17,13 @@ public sealed record KeptVolume(
     /// <summary>The volumes of the branches that have ended with it, until their records are deleted.</summary>
     public IReadOnlyList<string>? Branches { get; init; }
 
-    /// <summary>Its snapshots are all taken, and the archive has its last record. Its storage runs until then.</summary>
+    /// <summary>True once all its snapshots are taken and the archive has its last record. Its storage runs until then.</summary>
     public bool IsSettled { get; init; }
 
     /// <summary>The highest LSN of its deleted snapshots, one of which may have been its last state; null: none was deleted.</summary>
     public ulong? DeletedLsn { get; init; }
 
-    /// <summary>The fingerprint of its files when its storage stopped with every copy whole; null: it has run since.</summary>
+    /// <summary>The files' fingerprint from when its storage stopped with all copies intact; null if storage has run since.</summary>
     public string? Checked { get; init; }
 
     /// <summary>When every copy last read all its data; null: not since it was the present volume.</summary>
@@ -36,7 +36,7 @@ public sealed record KeptVolume(
             Branches = branches.Count == 0 ? null : branches,
         };
 
-    /// <summary>A cluster as it would be with this volume.</summary>
+    /// <summary>The given spec, with this volume in place of the present one.</summary>
     public ClusterSpec In(ClusterSpec spec) => spec with
     {
         Volume = Volume,

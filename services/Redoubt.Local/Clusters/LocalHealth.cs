@@ -7,7 +7,7 @@ using static Redoubt.Local.Clusters.ClusterStatus;
 
 namespace Redoubt.Local.Clusters;
 
-/// <summary>Gathers the <see cref="ClusterHealth"/> of a local cluster from its processes' reports, and words its message.</summary>
+/// <summary>Gathers the <see cref="ClusterHealth"/> of a local cluster from its processes' reports, and writes its message.</summary>
 /// <param name="status">With all processes, and without a phase yet.</param>
 /// <param name="inventory">What its storage holds.</param>
 internal sealed class LocalHealth(ClusterStatus status, Inventory inventory)
@@ -44,7 +44,7 @@ internal sealed class LocalHealth(ClusterStatus status, Inventory inventory)
             Mode = Sleeps ? ClusterPhases.Sleeping : null,
         }.Judge();
 
-        // While copies are still coming up, a shard without a holder is no news.
+        // During a start, a shard without a holder is reported only once all copies answer.
         bool showsShortage = phase switch
         {
             ClusterPhases.Starting => inventory.Pages is { FewestServing: 0, AllAnswer: true },
@@ -85,6 +85,7 @@ internal sealed class LocalHealth(ClusterStatus status, Inventory inventory)
             : null;
     }
 
+    /// <summary>Why the cluster cannot serve clients, although no process has failed for good; null if there is no such cause.</summary>
     private string? Outage()
     {
         var down = Down();
@@ -102,7 +103,7 @@ internal sealed class LocalHealth(ClusterStatus status, Inventory inventory)
         };
     }
 
-    /// <summary>The worst thing that is wrong with the primary or its copies.</summary>
+    /// <summary>The most serious problem of the primary or the storage copies; null if there is none.</summary>
     private string? Impairment()
     {
         var incomplete =
@@ -140,7 +141,7 @@ internal sealed class LocalHealth(ClusterStatus status, Inventory inventory)
             $"follows {follows.Place}, {follows.LagMs / 1000.0:0.0} s behind it; read-only until it is promoted")
         : null;
 
-    /// <summary>How far a cluster that is restored from a snapshot is; null: it has all its pages.</summary>
+    /// <summary>The progress of a restored cluster's hydration; null once it has all its pages.</summary>
     private string? Copying()
     {
         var reports = Segments.Select(segment => segment.Hydrating).OfType<HydrationReport>().ToList();

@@ -5,8 +5,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Local.Clusters;
 
 /// <summary>
-/// Orders to stop or delete a tenant, which wait in the pool's folder until their node has carried them out. So a cluster can be stopped,
-/// moved or destroyed while a node is down. Each names one run or one placement, and may be delivered late or twice.
+/// Orders to stop or delete a tenant. They are files in the pool's folder until the node has carried them out, so a cluster can be stopped,
+/// moved or destroyed while a node is down. An order names one run or placement, so late or repeated delivery is safe.
 /// </summary>
 internal sealed class PendingOrders(PoolPaths pool)
 {
@@ -27,10 +27,10 @@ internal sealed class PendingOrders(PoolPaths pool)
         Add(DeletionOf(claim.Id), claim);
     }
 
-    /// <summary>The tenants of a node that nobody has given up, whether it runs and has its disk or not.</summary>
+    /// <summary>A node's tenants that have no deletion order. The node need not run, nor have its disk.</summary>
     public IEnumerable<TenantId> Remaining(string node)
     {
-        // In this order: an order is removed after its tenant.
+        // The orders are listed before the tenants, because an order is removed only after its tenant is deleted.
         var ordered = Files().Select(Path.GetFileName).ToHashSet();
         return pool.TenantsOf(node).List().Union(pool.PlacedOn(node).List()).Where(id => !ordered.Contains(DeletionOf(id)));
     }

@@ -14,7 +14,7 @@ namespace Redoubt.Local.Clusters;
 [JsonSerializable(typeof(TenantClaim))]
 internal sealed partial class PoolJson : JsonSerializerContext
 {
-    /// <summary>Null: there is no such file. A damaged one is a <see cref="CliException"/>.</summary>
+    /// <summary>Reads a file; null if it is missing. A damaged file throws a <see cref="CliException"/>.</summary>
     public static T? Read<T>(string path, JsonTypeInfo<T> type)
         where T : class
     {

@@ -4,8 +4,8 @@ using Redoubt.Processes;
 namespace Redoubt.Local.Clusters;
 
 /// <summary>
-/// Which cluster's folder each volume of a pool belongs to. Folders can be copied and renamed with their claims, so only this record says
-/// who may start, stop or delete the volume's tenants.
+/// Records which cluster folder owns each volume of a pool. A folder can be copied or renamed along with its claim files, so only this
+/// record decides who may start, stop or delete the volume's tenants.
 /// </summary>
 internal sealed class PoolOwners(PoolPaths pool)
 {
@@ -14,7 +14,9 @@ internal sealed class PoolOwners(PoolPaths pool)
     /// <summary>Identifies a folder. A rename keeps the ID, and a copy has another.</summary>
     public static string IdOf(ClusterPaths paths) => $"{NativeFile.Identity(paths.Folder + "/.")}";
 
-    /// <summary>The owner's folder, where it was or renamed beside that; null: it is not found.</summary>
+    /// <summary>
+    /// Finds the owner's folder at its recorded path, or under another name in the same parent; null if it is in neither.
+    /// </summary>
     public static ClusterPaths? Find(TenantClaim owner) =>
         (Path.GetDirectoryName(owner.Owner) is { } parent && Directory.Exists(parent) ? Directory.EnumerateDirectories(parent) : [])
         .Prepend(owner.Owner).Select(folder => new ClusterPaths(folder))
@@ -32,7 +34,7 @@ internal sealed class PoolOwners(PoolPaths pool)
             .OfType<TenantClaim>(),
     ];
 
-    /// <summary>Whether a volume has a copy that nobody has given up.</summary>
+    /// <summary>Whether some node has a copy of the volume for which there is no deletion order.</summary>
     public bool IsStored(Guid volume) =>
         pool.Load().Nodes.SelectMany(node => new PendingOrders(pool).Remaining(node.Name)).Any(id => id.Volume == $"{volume:D}");
 
@@ -61,7 +63,7 @@ internal sealed class PoolOwners(PoolPaths pool)
         }
     }
 
-    /// <summary>Call it before the new volume takes a commit. From then on, no folder that has the old one as its volume starts.</summary>
+    /// <summary>Records a volume's successor, after which no folder starts on the old one. Call it before the first new commit.</summary>
     public void MarkReplaced(Guid volume, Guid next)
     {
         lock (Writing)

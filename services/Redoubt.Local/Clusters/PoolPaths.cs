@@ -11,7 +11,7 @@ internal sealed partial record PoolPaths(string Folder)
     /// <summary>The value of <c>up --storage-pool</c> for dedicated storage.</summary>
     public const string None = "none";
 
-    /// <summary>No cluster's name has a dot.</summary>
+    /// <summary>Ends the name of a pool's folder. It cannot collide with a cluster's, whose name has no dot.</summary>
     private const string Suffix = ".pool";
 
     public string Spec => Path.Combine(Folder, "pool.json");
@@ -78,7 +78,7 @@ internal sealed partial record PoolPaths(string Folder)
         return spec;
     }
 
-    /// <summary>Takes a lock file that others hold only for moments.</summary>
+    /// <summary>Takes a lock file that others hold only briefly. It retries for about 5 s.</summary>
     public async Task<FileStream> LockAsync(string file, CancellationToken cancellation)
     {
         for (int attempt = 0; attempt < 250; attempt++)
@@ -98,7 +98,7 @@ internal sealed partial record PoolPaths(string Folder)
 
     private static PoolPaths In(string folder) => new(Real(folder));
 
-    /// <summary>Without links, because clusters tell pools apart by their folders.</summary>
+    /// <summary>The folder's path with symbolic links resolved, because clusters identify a pool by that path.</summary>
     private static string Real(string folder)
     {
         folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));

@@ -12,7 +12,7 @@ internal sealed class SecretFolder(ClusterPaths paths)
 
     public string Root { get; } = Path.Combine(paths.Folder, Name);
 
-    /// <summary>Empty without a password, as is <see cref="AppPassword"/>: a running agent takes one that comes later.</summary>
+    /// <summary>The file is empty without a password, as is <see cref="AppPassword"/>, so a running agent notices a later one.</summary>
     public string SuperuserPassword => Path.Combine(Root, "superuser");
 
     public string AppPassword => Path.Combine(Root, "app");
@@ -20,10 +20,12 @@ internal sealed class SecretFolder(ClusterPaths paths)
     /// <summary>Folder with a file for each role.</summary>
     public string RolePasswords => Path.Combine(Root, "roles");
 
-    /// <summary>Folder with those of <c>tls.crt</c>, <c>tls.key</c> and <c>ca.crt</c> that replace the cluster's own for clients.</summary>
+    /// <summary>
+    /// Folder with the user's <c>tls.crt</c>, <c>tls.key</c> or <c>ca.crt</c>, which clients get instead of the cluster's.
+    /// </summary>
     public string ServerTls => Path.Combine(Root, "server");
 
-    /// <summary>Null: the file is missing.</summary>
+    /// <summary>The file's text; null if it is missing.</summary>
     public static string? Read(string file) => File.Exists(file) ? File.ReadAllText(file) : null;
 
     /// <summary>Folder with the keys of a Secret that a field names.</summary>
@@ -48,6 +50,7 @@ internal sealed class SecretFolder(ClusterPaths paths)
         _ = Directory.CreateDirectory(Root, PrivateFiles.OwnerOnly);
         string folder = Directory.CreateDirectory(Path.GetDirectoryName(file)!, PrivateFiles.OwnerOnly).FullName;
         WholeFile.Replace(file, text, isDurable: text.Length > 0);
+        // Each folder up to the cluster's may be new, so all of them are synced.
         for (; text.Length > 0 && folder.Length >= paths.Folder.Length; folder = Path.GetDirectoryName(folder)!)
         {
             NativeIo.SyncDirectory(folder);

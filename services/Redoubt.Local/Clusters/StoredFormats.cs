@@ -29,7 +29,7 @@ internal static class StoredFormats
     }
 
     /// <summary>Deletes the shared secret of release 0a67590, which certificates have replaced.</summary>
-    /// <remarks>Only that release wrote a cluster.json without <c>primary</c>. Beside any other, such a file is the user's.</remarks>
+    /// <remarks>Only that release wrote a cluster.json without <c>primary</c>. In other clusters, the file is the user's.</remarks>
     public static void RemoveSharedSecret(ClusterPaths paths)
     {
         string secret = Path.Combine(paths.Folder, "secret");

@@ -6,7 +6,7 @@ using Redoubt.Control.Resources;
 namespace Redoubt.Local.Clusters;
 
 /// <summary>A local cluster's stored <see cref="DatabaseCluster"/> spec. A manifest replaces it, and options patch it.</summary>
-/// <param name="spec">Only the fields that were written, because some have another default than on Kubernetes.</param>
+/// <param name="spec">Only the fields that were given, because some defaults differ from those on Kubernetes.</param>
 /// <param name="setByOptions">The top-level fields that an option has set last. They outlive a manifest that lacks them.</param>
 public sealed class StoredSpec(JsonElement spec, IReadOnlyList<string> setByOptions)
 {
@@ -47,7 +47,7 @@ public sealed class StoredSpec(JsonElement spec, IReadOnlyList<string> setByOpti
         return new StoredSpec(JsonElement.Parse(root.ToJsonString()), SetByOptions);
     }
 
-    /// <summary>The same for a field that an option sets.</summary>
+    /// <summary>Like <see cref="With"/>, and records that a command-line option has set the field.</summary>
     internal StoredSpec WithOption(string path, JsonNode? value) =>
         new(With(path, value).Spec, [.. SetByOptions.Union([path.Split('.')[0]])]);
 

@@ -69,7 +69,7 @@ internal static class StreamDestination
         _ => false,
     };
 
-    /// <summary>The entry of the cluster's folder that holds a folder; null when that is elsewhere, "." when it is the same.</summary>
+    /// <summary>The top-level entry of the cluster's folder that contains a folder; "." for that folder itself, null if outside.</summary>
     public static string? EntryIn(ClusterPaths paths, string folder) =>
         Path.GetRelativePath(Resolve(paths.Folder), Resolve(folder)).Split('/')[0] is not ".." and var entry ? entry : null;
 

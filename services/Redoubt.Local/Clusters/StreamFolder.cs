@@ -14,7 +14,7 @@ internal sealed class StreamFolder(ClusterPaths paths)
 {
     private const string RecordName = "stream.json", SecretsName = "secrets", Unfinished = ".new", Removed = ".old";
 
-    /// <summary>The streams, in order, also those that are being deleted or cannot be read.</summary>
+    /// <summary>The sorted names of all streams, including those that are being deleted or cannot be read.</summary>
     public List<string> Names() =>
     [
         .. Entries().Select(entry => Path.GetFileName(entry))
@@ -55,7 +55,7 @@ internal sealed class StreamFolder(ClusterPaths paths)
         }
     }
 
-    /// <summary>Null: it cannot be read.</summary>
+    /// <summary>Reads a stream's record; null if it is damaged or has a newer format.</summary>
     public StreamRecord? TryRead(string name)
     {
         try
@@ -135,7 +135,7 @@ internal sealed class StreamFolder(ClusterPaths paths)
         }
     }
 
-    /// <summary>Deletes the streams of a cluster that does not run, and the events in its default folders. No other destination.</summary>
+    /// <summary>Deletes a stopped cluster's streams, and the events in its default folders. Other destinations stay.</summary>
     /// <returns>Mount points, which stay.</returns>
     public List<string> Destroy()
     {
@@ -169,7 +169,7 @@ internal sealed class StreamFolder(ClusterPaths paths)
         WholeFile.Replace(Path.Combine(folder, RecordName), json, isDurable: true);
         NativeIo.SyncDirectory(folder);
 
-        // Last: until here the earlier definition may need them.
+        // Unused credentials are deleted last, because the earlier definition may need them until it is replaced.
         foreach (string file in Directory.GetFiles(hidden).Where(file => secrets?.ContainsKey(Path.GetFileName(file)) == false))
         {
             File.Delete(file);

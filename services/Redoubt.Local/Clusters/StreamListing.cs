@@ -14,7 +14,7 @@ public sealed record StreamListing
 
     public required string Name { get; init; }
 
-    /// <summary>Whose changes it publishes; null, like the destination and the slot, when its file cannot be read.</summary>
+    /// <summary>The source database. It is null, like the destination and the slot, if the stream's file cannot be read.</summary>
     public string? Database { get; init; }
 
     /// <summary>The URL of its destination, as <c>--to</c> takes it.</summary>
@@ -61,7 +61,7 @@ public sealed record StreamListing
 
     public bool SkipTruncates { get; init; }
 
-    /// <summary>Its tables. Until its process reports them, those that it names, in the state <c>Unknown</c>.</summary>
+    /// <summary>The stream's tables. Until its process reports, these are the definition's tables, in the state <c>Unknown</c>.</summary>
     public IReadOnlyList<StreamTableReport> Tables { get; init; } = [];
 
     public int? Pid { get; init; }

@@ -4,8 +4,8 @@ using static Redoubt.Local.Clusters.PoolOwners;
 namespace Redoubt.Local.Clusters;
 
 /// <summary>
-/// Reads and writes the claim files that stand in a cluster's folder where a dedicated copy would have its data. A claim is written before
-/// the node hears of the tenant, and is released wherever such data would be deleted.
+/// Reads and writes claim files. A claim names a copy's tenant in a storage pool, and lies where a dedicated copy would have its data. It
+/// is written before the node learns of the tenant, and released wherever a dedicated copy's data would be deleted.
 /// </summary>
 internal static class TenantClaims
 {
@@ -21,7 +21,7 @@ internal static class TenantClaims
 
     public static bool IsIn(string folder) => File.Exists(Path.Combine(folder, FileName));
 
-    /// <summary>The claims of all volumes and disks of a cluster, each with its folder. It lists no disk, which may have failed.</summary>
+    /// <summary>All claims of a cluster, each with its folder. No disk's contents are listed, because a disk may have failed.</summary>
     public static List<(string Folder, TenantClaim Claim)> All(ClusterPaths paths) => !Directory.Exists(paths.Folder) ? [] :
     [
         .. Directory.GetDirectories(paths.Folder, "storage-*").Where(disk => ClusterFolder.IsOfProcess(Path.GetFileName(disk)))
@@ -53,7 +53,7 @@ internal static class TenantClaims
     public static void Write(this TenantClaim claim, string folder) =>
         PoolJson.Write(Path.Combine(folder, FileName), claim, PoolJson.Default.TenantClaim);
 
-    /// <summary>The claim of its volume's owner.</summary>
+    /// <summary>The claim that the pool has recorded for the volume's owner, or this claim if none is recorded.</summary>
     public static TenantClaim Registered(this TenantClaim claim) => new PoolOwners(claim.Pool()).Of(claim.Volume) ?? claim;
 
     private static TenantClaim? Read(string folder) => PoolJson.Read(Path.Combine(folder, FileName), PoolJson.Default.TenantClaim);

@@ -4,8 +4,9 @@ using Redoubt.Processes;
 namespace Redoubt.Local.Clusters;
 
 /// <summary>
-/// The files of a cluster's volumes. The first volume has the processes' folders themselves. A later one has a subfolder in each, so
-/// that every copy stays on its disk, and its other files in <c>volumes/</c> (docs/decisions/0200).
+/// Locates and deletes the files of a cluster's volumes. The first volume (folder name null) lies directly in each process's folder. A
+/// later one lies in a subfolder there, so every copy stays on its disk, and has its other files in <c>volumes/</c> (docs/decisions/0200).
+/// A volume is deleted only on an "order": the empty file <c>volume-released</c>.
 /// </summary>
 internal static class VolumeFolders
 {
@@ -29,8 +30,8 @@ internal static class VolumeFolders
             + $"To have it deleted at the next start: rm -f '{volume.VolumeMarker}' && touch '{OrderOf(volume)}'");
 
     /// <summary>
-    /// Deletes the caches of earlier volumes, and the volumes that the spec does not name after their <see cref="Release"/>. A file
-    /// that is missing or outdated destroys nothing.
+    /// Deletes the computes' caches of earlier volumes, and the released volumes that the spec does not name. Both conditions are required,
+    /// so a missing or outdated file destroys nothing.
     /// </summary>
     /// <param name="spared">The folder of a volume that is being made.</param>
     public static void Sweep(ClusterPaths paths, ClusterSpec spec, string? spared = null)
@@ -46,7 +47,7 @@ internal static class VolumeFolders
             string? name = volume.VolumeFolder;
             if (name == spec.VolumeFolder)
             {
-                // The upgrade that made it has switched to it.
+                // This is the present volume, so an order left by the upgrade that made it is void.
                 File.Delete(OrderOf(volume));
             }
 
@@ -75,7 +76,7 @@ internal static class VolumeFolders
 
     private static string OrderOf(ClusterPaths volume) => Path.Combine(volume.VolumeFiles, "volume-released");
 
-    /// <summary>A database that came after the order withdraws it.</summary>
+    /// <summary>Whether an order stands. Release deletes the marker, so a marker means that a database was created afterwards.</summary>
     private static bool IsReleased(ClusterPaths volume) => File.Exists(OrderOf(volume)) && !File.Exists(volume.VolumeMarker);
 
     private static bool IsNamed(ClusterPaths volume, ClusterSpec spec) =>
@@ -84,7 +85,7 @@ internal static class VolumeFolders
     private static bool IsOfCompute(string name) =>
         name != ClusterPaths.GatewayRole && !name.StartsWith("storage-", StringComparison.Ordinal);
 
-    /// <summary>The folders of all other disks that a disk's copy has had.</summary>
+    /// <summary>The folders of the same copy's other disks: for storage-1.2, such as storage-1 and storage-1.1.</summary>
     public static IEnumerable<string> OtherDisks(ClusterPaths paths, string disk) => Directory.GetDirectories(paths.Folder)
         .Where(folder => paths.NameOf(folder) is var name && name != disk && ClusterFolder.IsOfProcess(name)
             && name.Split('.')[0] == disk.Split('.')[0]);

@@ -10,7 +10,7 @@ namespace Redoubt.Local.Gateway;
 
 /// <summary>Starts and stops a running cluster's gateway, and writes the settings file by which computes find it.</summary>
 /// <param name="cluster">The cluster as it was started: its volume, and whether it uses TLS.</param>
-/// <param name="postgresPort">The primary's, which may not listen yet.</param>
+/// <param name="postgresPort">The primary's port, which the gateway avoids even if nothing listens on it yet.</param>
 internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int postgresPort, Spawner spawner) : IAsyncDisposable
 {
     /// <summary>The name of the process, its log, its folder and its certificate.</summary>
@@ -18,7 +18,7 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>No other gateway could take its clients, so it stops at once. Open transactions get as long as in a switchover.</summary>
+    /// <summary>Stops without delay, as no other gateway could take the clients. Open transactions get 5 s, as in a switchover.</summary>
     private static readonly Dictionary<string, string> PromptStop = new()
     {
         ["REDOUBT_GATEWAY_STOP_DELAY_MS"] = "0",
@@ -63,7 +63,7 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
         WriteSettings();
     }
 
-    /// <summary>Writes the file for the computes of the volume that a major upgrade has made. The process goes on as it is.</summary>
+    /// <summary>Rewrites the settings file for the new volume after a major upgrade. The gateway keeps running.</summary>
     public void Switch(ClusterSpec upgraded)
     {
         _cluster = _cluster.WithVolumesOf(upgraded);

@@ -16,10 +16,10 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
     private const int SleepSignal = 12; // SIGUSR2
     private const int WakeSignal = 28; // SIGWINCH
 
-    /// <summary>The agent drops a request after 10 s. A refusal that is reported earlier could still be followed by a sleep.</summary>
+    /// <summary>How long to wait before reporting a refusal. The agent keeps a request for 10 s, and may still sleep until then.</summary>
     private static readonly TimeSpan RequestLifetime = TimeSpan.FromSeconds(10.5);
 
-    /// <summary>A reason that was last seen earlier in a request has passed: the agent may be in a slow shutdown.</summary>
+    /// <summary>A reason to stay awake counts only this late in a request. An earlier one may have given way to a slow shutdown.</summary>
     private static readonly TimeSpan ReasonCountsFrom = TimeSpan.FromSeconds(7);
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
@@ -78,7 +78,7 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
         }
     }
 
-    /// <summary>Asks no more once the request is handled, so that the report from before the signal stays.</summary>
+    /// <summary>Stops polling once the request is handled, so that the report from before the signal is preserved.</summary>
     public async Task<SleepRequest.View> ObserveAsync(CancellationToken cancellation) =>
         _goal == SleepRequest.Goal.None ? new(_goal, false, false) : await AskAsync();
 
@@ -94,7 +94,7 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
         switch (step)
         {
             case SleepRequest.Step.OrderSleep or SleepRequest.Step.OrderWake:
-                // Only an agent that answers has its handler: the signal would end one that is just starting.
+                // The agent has answered, so its signal handlers are installed. The signal would kill an agent that is still starting.
                 _ = ProcessTree.Signal(_seen.Pid ?? 0, step == SleepRequest.Step.OrderSleep ? SleepSignal : WakeSignal);
                 break;
             case SleepRequest.Step.Record:

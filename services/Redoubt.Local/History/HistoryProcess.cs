@@ -15,14 +15,14 @@ namespace Redoubt.Local.History;
 /// <summary>Runs a history command of a local cluster in the compute's program, which writes the result itself.</summary>
 internal static class HistoryProcess
 {
-    /// <summary>Begins the name of a scratch folder, which ends with the command's process ID. No process's folder has a dot.</summary>
+    /// <summary>A scratch folder is named <c>history.PID</c>, after the command's process ID.</summary>
     private const string ScratchPrefix = "history.";
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>How to start the command's process. The supervisor calls this.</summary>
-    /// <param name="primary">The cluster's, or a standby cluster's follower.</param>
-    /// <param name="gateway">Null: it has none.</param>
+    /// <param name="primary">The cluster's primary, or a standby cluster's follower.</param>
+    /// <param name="gateway">Null if the cluster has no gateway.</param>
     public static HistoryLaunch LaunchOf(ManagedProcess.Definition primary, ManagedProcess.Definition? gateway)
     {
         var own = primary.Environment;
@@ -42,7 +42,7 @@ internal static class HistoryProcess
         return new HistoryLaunch(primary.Program, ClusterDefinition.Merge(own, live.ToVariables()));
     }
 
-    /// <summary>Returns the exit status. A process may run only one at a time. Without streams, it writes to our console.</summary>
+    /// <summary>Runs one command at a time, and returns its exit status. Without streams, the output goes to the console.</summary>
     public static async Task<int> RunAsync(
         ClusterPaths paths, HistoryRequest request, (Stream Output, Stream Notes)? into, CancellationToken cancellation)
     {
@@ -50,7 +50,7 @@ internal static class HistoryProcess
         RemoveAbandoned(paths);
         string scratch = Path.Combine(paths.Folder, $"{ScratchPrefix}{Environment.ProcessId}");
 
-        // A session of its own: it must outlive a signal to our process group, to clean up. The end of its input stops it.
+        // setsid lets the child survive a signal to this process group, so that it can clean up. Closing its input stops it.
         var start = new ProcessStartInfo("setsid", [launch.Program, HistoryEnvironment.Mode])
         {
             RedirectStandardInput = true,
@@ -103,7 +103,7 @@ internal static class HistoryProcess
         }
         catch (IOException)
         {
-            // It has ended, and has said why.
+            // The child has already exited, and has printed the reason.
         }
     }
 

@@ -44,7 +44,7 @@ internal abstract class ClusterHost : IDisposable
 
     public ClusterPaths Paths { get; }
 
-    /// <summary>What names the cluster on the command line.</summary>
+    /// <summary>The command-line options that name the cluster, for hints.</summary>
     public string Options => Paths.Options(Spec.Name);
 
     /// <summary>Where the primary listens, whichever process that is.</summary>
@@ -73,7 +73,7 @@ internal abstract class ClusterHost : IDisposable
 
     public LocalGateway Gateway { get; }
 
-    /// <summary>Of the present volume. A major upgrade replaces it.</summary>
+    /// <summary>The storage of the present volume. A major upgrade replaces it.</summary>
     public VolumeStorage Volume { get; set; }
 
     public StorageClient Client => Volume.Client;
@@ -167,7 +167,7 @@ internal abstract class ClusterHost : IDisposable
     /// <exception cref="CliException">It cannot start, or the database does not wake.</exception>
     public abstract Task SetGatewayAsync(ClusterSpec wanted);
 
-    /// <summary>Waits until the gateway, if there is one, knows what the spec asks of it, or the primary cannot tell it.</summary>
+    /// <summary>Waits until the gateway has learned its settings from the primary. It does not wait for a primary that is down.</summary>
     public async Task AwaitGatewayAsync()
     {
         var clock = Stopwatch.StartNew();
@@ -189,7 +189,7 @@ internal abstract class ClusterHost : IDisposable
         }
     }
 
-    /// <summary>The supervisor has stopped all processes before.</summary>
+    /// <summary>The supervisor must have stopped all processes first.</summary>
     public void Dispose()
     {
         Status.Dispose();

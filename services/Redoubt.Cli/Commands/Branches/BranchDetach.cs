@@ -4,7 +4,7 @@ using Redoubt.Local.Snapshots;
 
 namespace Redoubt.Cli.Commands.Branches;
 
-/// <summary><c>./redoubt branch detach</c>. The two supervisors do the work, so it can be interrupted and repeated.</summary>
+/// <summary><c>./redoubt branch detach</c>. The source's and the new cluster's supervisors do the work, so it can be resumed.</summary>
 internal static class BranchDetach
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
@@ -51,6 +51,7 @@ internal static class BranchDetach
         Console.WriteLine($"Branch {branch} is the cluster {target.Name} now; ./redoubt uri {paths.Options(target.Name)} prints its URI.");
         return status;
 
+        // Returns the new cluster's status, and throws if either cluster has stopped.
         async Task<ClusterStatus> BothRunAsync()
         {
             _ = await ControlClient.AskAsync(source, new ControlRequest.Status(), cancellation);

@@ -24,6 +24,7 @@ internal static partial class BranchOptions
             return new BranchPoint(Lsn: lsn.Value);
         }
 
+        // A text such as "5m" may be a time or a snapshot's name. Both are sent, and an existing snapshot wins.
         string? snapshot = text.All(c => c == '-' || char.IsAsciiDigit(c) || char.IsAsciiLetterLower(c)) ? text : null;
         try
         {
@@ -51,6 +52,7 @@ internal static partial class BranchOptions
             throw CliException.Usage($"{option} {UserText.Quote(text)} is not a size", "write one such as 500MiB or 20GiB.");
         }
 
+        // K shifts by 10 bits, M by 20, G by 30 and T by 40.
         int shift = 10 * ("KMGT".IndexOf(char.ToUpperInvariant(size.Groups[2].Value[0]), StringComparison.Ordinal) + 1);
         double bytes = double.Parse(size.Groups[1].Value, CultureInfo.InvariantCulture) * (1L << shift);
         if (bytes is < SmallestSize or > LargestSize)

@@ -8,10 +8,10 @@ using Redoubt.Local.Supervision;
 
 namespace Redoubt.Cli.Commands.Imports;
 
-/// <summary>Replaces an existing cluster's volume before a physical import and after its cancel: it needs an empty one.</summary>
+/// <summary>Gives an existing cluster an empty volume: before a physical import, which needs one, and after a cancelled one.</summary>
 internal static class PhysicalStart
 {
-    /// <summary>Replaces the volume, and returns when the copy is under way. The check must have passed.</summary>
+    /// <summary>Replaces the volume, and returns when the copy is under way. The import's check must have passed.</summary>
     public static async Task<ImportStatus> RunAsync(
         ClusterPaths paths, ImportOrder order, string uri, ImportStatus check, CancellationToken cancellation)
     {
@@ -21,7 +21,7 @@ internal static class PhysicalStart
         return await ImportProgress.ShowAsync(paths, client => client.StartAsync(null, uri, cancellation));
     }
 
-    /// <summary>After a cancel, empties a cluster that holds only a part of a physical import. Any other stays as it is.</summary>
+    /// <summary>After a cancel, empties a cluster that holds only a part of a physical import. Other clusters stay unchanged.</summary>
     public static async Task DiscardAsync(ImportStatus ended, ClusterPaths paths, CancellationToken cancellation)
     {
         if (ended is { IsPhysical: true, IsCutOver: false }

@@ -13,7 +13,7 @@ namespace Redoubt.Cli.Commands.Streams;
 /// <summary>The options of a stream to Kafka. A bad value is a <see cref="CliException"/> that never shows a secret.</summary>
 internal sealed class KafkaOptions
 {
-    /// <summary>A password as an argument would be in the list of processes and in the shell's history.</summary>
+    /// <summary>The environment variable for the SASL password. An argument would show in the process list and shell history.</summary>
     public const string PasswordVariable = "REDOUBT_KAFKA_PASSWORD";
 
     private const int MostFileBytes = 1 << 20;
@@ -143,7 +143,7 @@ internal sealed class KafkaOptions
             return null;
         }
 
-        // Somebody may have taken --password-file for the password itself.
+        // The user may have given the password itself to --password-file, so errors do not quote that value.
         string named = option == _password ? "The file of --password-file" : $"{option.Name} {UserText.Quote(path)}";
         try
         {

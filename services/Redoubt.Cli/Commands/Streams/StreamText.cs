@@ -37,7 +37,7 @@ internal static class StreamText
         }
     }
 
-    /// <summary>All that is known of one stream. Plain lines, so that a sentence or a name stays in one piece.</summary>
+    /// <summary>All details of one stream, as plain lines, so that no message or name is wrapped.</summary>
     public static string Details(StreamListing stream)
     {
         (string Label, string? Value)[] facts =

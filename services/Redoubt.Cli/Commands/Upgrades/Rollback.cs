@@ -16,7 +16,7 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Cli.Commands.Upgrades;
 
 /// <summary>
-/// <c>./redoubt upgrade --rollback</c>. It changes the files of a stopped cluster, so it needs nothing of the new version.
+/// <c>./redoubt upgrade --rollback</c>. It stops the cluster and edits its files, so the newer PostgreSQL need not work.
 /// </summary>
 internal static class Rollback
 {
@@ -60,7 +60,7 @@ internal static class Rollback
         Console.WriteLine($"Reading the snapshot {point.Snapshot}");
         await RollbackProof.RequireAsync(spec, paths, isRunning: status is not null, cancellation);
 
-        // That may have taken hours, in which the cluster was in use.
+        // Reading the snapshot may have taken hours, during which the cluster was in use, so the checks are repeated.
         string[] branches = [.. new BranchFolder(paths).Volumes];
         _ = await RequireAsync(spec, status, paths, cancellation);
         var snapshots = status is null ? [] : await ListAsync(paths, cancellation);
@@ -97,6 +97,7 @@ internal static class Rollback
         }
     }
 
+    /// <summary>Returns the point to roll back to, or throws if the cluster's state forbids a rollback.</summary>
     private static async Task<RollbackPoint> RequireAsync(
         ClusterSpec spec, ClusterStatus? status, ClusterPaths paths, CancellationToken cancellation)
     {
@@ -118,7 +119,7 @@ internal static class Rollback
             throw new CliException($"{spec.Name} is not rolled back, because {ArchiveRefusal.Obstacle}.");
         }
 
-        // The records of the branches that the upgrade has ended may still be there.
+        // Branches that the upgrade has ended may still have records. Only other branches prevent a rollback.
         if (new BranchFolder(paths).Volumes.Except(spec.Kept!.SelectMany(kept => kept.Branches ?? [])).Any())
         {
             await BranchCalls.RequireNoneAsync(paths, spec.Name, "be rolled back", cancellation);
@@ -147,7 +148,7 @@ internal static class Rollback
         return new LostCommits(Commits: null);
     }
 
-    /// <summary>Empty if storage does not answer: the next supervisor lists them.</summary>
+    /// <summary>Lists the volume's snapshots. The list is empty if storage does not answer; the next supervisor lists them then.</summary>
     private static async Task<IReadOnlyList<Snapshot>> ListAsync(ClusterPaths paths, CancellationToken cancellation)
     {
         try

@@ -12,7 +12,7 @@ using Redoubt.WebConsole.Model;
 
 namespace Redoubt.Cli.Commands.WebConsole;
 
-/// <summary>A local cluster for the web console. Each call asks anew, so the console outlives a restart or a restore.</summary>
+/// <summary>A local cluster for the web console. Nothing is cached, so the console survives a restart or a restore.</summary>
 internal sealed class LocalConsoleSource(ClusterPaths paths, string name) : IConsoleSource
 {
     public CommandStyle Style { get; } = new(

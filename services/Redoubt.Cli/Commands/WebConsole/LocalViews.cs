@@ -79,7 +79,7 @@ internal static class LocalViews
         };
     }
 
-    /// <summary>Until storage reports the window, only the spec shows whether it is off or just unknown.</summary>
+    /// <summary>The history window; null if it is off. Until storage has reported it, the spec says whether it is off.</summary>
     private static HistoryWindowView? History(ClusterStatus status, ClusterSpec spec)
     {
         if (status.History is { } reported)
@@ -95,6 +95,7 @@ internal static class LocalViews
 
     private static MemberView Member(ClusterStatus.Member process)
     {
+        // False sorts first, so this is an incomplete segment if there is one.
         var worst = process.Segments?.OrderBy(segment => segment.State == SegmentStates.Complete).FirstOrDefault();
         return new MemberView
         {
