@@ -9,9 +9,7 @@ namespace Redoubt.Local.Clusters;
 /// <summary>Reads <c>cluster.json</c> in each of its formats.</summary>
 internal static class ClusterFile
 {
-    /// <summary>
-    /// The current format, and the first with a <see cref="StoredSpec"/>. Raise it for a member that no release may drop.
-    /// </summary>
+    /// <summary>The current format, the first with a <see cref="StoredSpec"/>. Raise it for a member that no release may drop.</summary>
     public const int Format = 6;
 
     /// <summary>Reads the file, and upgrades an older format. A member that the file lacks gets its default.</summary>

@@ -14,9 +14,7 @@ internal sealed class PoolOwners(PoolPaths pool)
     /// <summary>Identifies a folder. A rename keeps the ID, and a copy has another.</summary>
     public static string IdOf(ClusterPaths paths) => $"{NativeFile.Identity(paths.Folder + "/.")}";
 
-    /// <summary>
-    /// Finds the owner's folder at its recorded path, or under another name in the same parent; null if it is in neither.
-    /// </summary>
+    /// <summary>Finds the owner's folder at its recorded path, or renamed within the same parent; null if it is not found.</summary>
     public static ClusterPaths? Find(TenantClaim owner) =>
         (Path.GetDirectoryName(owner.Owner) is { } parent && Directory.Exists(parent) ? Directory.EnumerateDirectories(parent) : [])
         .Prepend(owner.Owner).Select(folder => new ClusterPaths(folder))

@@ -21,7 +21,7 @@ internal sealed class SecretFolder(ClusterPaths paths)
     public string RolePasswords => Path.Combine(Root, "roles");
 
     /// <summary>
-    /// Folder with the user's <c>tls.crt</c>, <c>tls.key</c> or <c>ca.crt</c>, which clients get instead of the cluster's.
+    /// Folder with the user's <c>tls.crt</c>, <c>tls.key</c> or <c>ca.crt</c>, used for clients in place of the defaults.
     /// </summary>
     public string ServerTls => Path.Combine(Root, "server");
 

@@ -17,10 +17,10 @@ internal sealed class CopyReplacer(
     private readonly Stopwatch _stalled = new();
     private CopyReplacement.Stage _stage = stage;
 
-    /// <summary>The first copy that lacks something, with its last answer.</summary>
+    /// <summary>The first copy that lacks a branch or snapshot, and its last report. A change restarts the stall timer.</summary>
     private (string Name, string? What, BranchesReport? Progress) _lacking;
 
-    /// <summary>The ids of what was lost while the old disk still answered, so that keeping it would not help.</summary>
+    /// <summary>The IDs of branches and snapshots that were lost before the replacement began. Keeping the old disk cannot help.</summary>
     private string[] _lostBefore = [];
 
     /// <summary>Stores which copy is being replaced, or that none is.</summary>
@@ -31,7 +31,7 @@ internal sealed class CopyReplacer(
     /// <summary>Makes the successor the cluster's process for the copy.</summary>
     public required Func<ManagedProcess, Task> Switch { get; init; }
 
-    /// <summary>The process that the cluster has for the copy.</summary>
+    /// <summary>The copy's current process: the old one before the switch, and the successor after it.</summary>
     public ManagedProcess Holder => storage().Copies.Single(p => p.Is.Name == old.Is.Name);
 
     /// <exception cref="CliException">It cannot be done, or the cluster stops.</exception>
@@ -55,7 +55,7 @@ internal sealed class CopyReplacer(
         bool isMember = (isSwitched || _stage == CopyReplacement.Stage.Started)
             && await issuer.IsMemberAsync(storage().Successor ?? holder, cancellation);
 
-        // Nobody is asked unless the stage waits for an answer: a copy may hang.
+        // The copies are queried only in the stages that need their reports, because a copy may hang.
         bool asksOthers = _stage == CopyReplacement.Stage.Wanted, asksHolder = isSwitched && isMember;
         var reports = asksOthers || asksHolder ? await status.AskCopiesAsync(storage().Copies) : [];
         var inventory = reports.Length == 0 ? null : new Inventory(reports, VolumeShape.ForCopies(reports.Length).WriteQuorum);
@@ -120,7 +120,7 @@ internal sealed class CopyReplacer(
         }
     }
 
-    /// <summary>Another copy that does not run is not waited for. Without an inventory, none is.</summary>
+    /// <summary>Tells whether a copy must be waited for. That is never so without an inventory, or for another copy that is down.</summary>
     private async Task<CopyView> ViewAsync(ManagedProcess copy, InventoryCopy[] reports, Inventory? inventory)
     {
         string name = copy.Is.Name;

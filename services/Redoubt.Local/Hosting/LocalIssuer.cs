@@ -9,8 +9,8 @@ using Redoubt.Protocol.Configurations;
 namespace Redoubt.Local.Hosting;
 
 /// <summary>
-/// Issues a local cluster's storage configurations (docs/decisions/0115). It polls storage from the start of a process until every running
-/// one is a member, and seldom after that.
+/// Issues a local cluster's storage configurations (docs/decisions/0115). In each round it asks the copies for their state, and issues a
+/// configuration if needed. Rounds are frequent from a process's start until all running processes are members ("settled").
 /// </summary>
 /// <param name="storage">The storage process of each copy, and one that is to replace one of them.</param>
 /// <param name="log">Gets each configuration, and failures.</param>
@@ -20,13 +20,13 @@ internal sealed class LocalIssuer(
 {
     private static readonly TimeSpan SlowPoll = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>For so long after a start or a new configuration, every tick is a round.</summary>
+    /// <summary>For this long after a process starts or a configuration is issued, a round runs at every tick.</summary>
     private static readonly TimeSpan FastFor = TimeSpan.FromSeconds(3);
 
-    /// <summary>A copy may find out at any time that it has lost a branch's folder, or that its disk was put back.</summary>
+    /// <summary>Polling goes on when settled: a copy may find at any time that it has lost a branch or has an outdated disk.</summary>
     private static readonly TimeSpan SettledPoll = TimeSpan.FromSeconds(30);
 
-    /// <summary>A copy that is down does not see how far the others come, so the record has to (docs/decisions/0155).</summary>
+    /// <summary>While a copy is down, the membership record must track the other copies' progress (docs/decisions/0155).</summary>
     private static readonly TimeSpan DegradedPoll = TimeSpan.FromSeconds(1);
 
     private readonly Stopwatch _sinceChange = new();
@@ -34,16 +34,16 @@ internal sealed class LocalIssuer(
     private TaskCompletionSource<List<ManagedProcess>>? _wanted;
     private ulong _generation;
 
-    /// <summary>Between two rounds while a volume starts.</summary>
+    /// <summary>The pause between two rounds while a volume starts.</summary>
     public TimeSpan Tick { get; init; } = TimeSpan.FromMilliseconds(40);
 
     /// <summary>Which copies shall hold which pages. Call <see cref="Resume"/> after a change.</summary>
     public PageLayout Layout { get; set; } = spec.Layout;
 
-    /// <summary>A process has been started, stopped or cut off. Once all are members, the issuer only polls until then.</summary>
+    /// <summary>Wakes a settled issuer. Call it when a process has been started, stopped or cut off.</summary>
     public void Resume() => _changes.Writer.TryWrite(true);
 
-    /// <summary>Runs a round, and tells whether the process is a member then. Other disks of its copy may be erased if so.</summary>
+    /// <summary>Runs a round, and tells whether the process is a member afterwards. If so, its copy's other disks may be erased.</summary>
     public async Task<bool> IsMemberAsync(ManagedProcess process, CancellationToken cancellation)
     {
         var mine = new TaskCompletionSource<List<ManagedProcess>>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -119,7 +119,7 @@ internal sealed class LocalIssuer(
         }
     }
 
-    /// <summary>The tenant of a move that was interrupted may still run and vote, unlike a process.</summary>
+    /// <summary>Whether the copy has a claim on another disk. Unlike a process, the tenant of an interrupted move may still vote.</summary>
     private bool HasOtherTenant(ManagedProcess holder) => VolumeFolders.OtherDisks(paths, paths.NameOf(holder.Is.Folder))
         .Any(disk => TenantClaims.IsIn(Path.Combine(disk, spec.VolumeFolder ?? "")));
 
@@ -147,7 +147,7 @@ internal sealed class LocalIssuer(
         _generation = round.Configuration?.Generation ?? 0;
         return ([.. wanted.Where((_, copy) => round.Members[copy])], round.IsSettled && !isStarting);
 
-        // A refused connection costs a starting cluster far less here than in gRPC.
+        // The port is probed first, because a refused connection delays a starting cluster far more in gRPC.
         async Task<string?> EndpointAsync(ManagedProcess process)
         {
             bool listens = await StatusReader.IsListeningAsync(process);

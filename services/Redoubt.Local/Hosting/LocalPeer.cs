@@ -7,8 +7,8 @@ using Redoubt.Processes;
 namespace Redoubt.Local.Hosting;
 
 /// <summary>
-/// Passes the peer and the orders to the agents, and records the role that they report. An order lasts only while its request is
-/// served, so none is carried out when nobody expects it any more.
+/// Gives the agents the peer cluster's archive and the orders to demote or promote, in a file, and records the role that they report. An
+/// order stays in the file only while its request is being served, so it is never carried out unexpectedly later.
 /// </summary>
 internal sealed class LocalPeer(ClusterHost host)
 {
@@ -27,7 +27,7 @@ internal sealed class LocalPeer(ClusterHost host)
 
     private string Name => host.Spec.Name;
 
-    /// <summary>Call it before any compute starts, and whenever <c>up</c> has stored another peer.</summary>
+    /// <summary>Writes the agents' file. Call it before any compute starts, and whenever <c>up</c> has stored another peer.</summary>
     public void Apply()
     {
         lock (_gate)
@@ -38,7 +38,7 @@ internal sealed class LocalPeer(ClusterHost host)
         }
     }
 
-    /// <summary>Asks the first compute, and records its role.</summary>
+    /// <summary>Asks the primary, or a standby cluster's follower, for its report, and records its role.</summary>
     public async Task<ComputeReport?> ObserveAsync()
     {
         var report = IsPaired ? await host.Status.ProbeAsync(host.Primary) : null;
@@ -46,7 +46,7 @@ internal sealed class LocalPeer(ClusterHost host)
         return report;
     }
 
-    /// <summary>Records a reported role. Files that are older than the volume may know of no peer.</summary>
+    /// <summary>Records a reported role, unless a later term is known. The cluster's files may be too old to know of a peer.</summary>
     public void Note(PeerStatus? reported)
     {
         lock (_gate)
@@ -161,7 +161,7 @@ internal sealed class LocalPeer(ClusterHost host)
 
     private void WriteFile()
     {
-        // A file without a URL has the agent tell its former peer that it has left.
+        // A file without a URL makes the agent tell its former peer that this cluster has left the pair.
         if (IsPaired || File.Exists(host.Paths.Peer))
         {
             var settings = _orders with { Url = _peer?.Url, KeyFile = _peer?.KeyFile, Known = host.Spec.Term };

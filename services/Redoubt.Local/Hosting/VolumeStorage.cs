@@ -12,7 +12,7 @@ internal sealed class VolumeStorage : IAsyncDisposable
 
     /// <param name="processes">The process of each copy, and one that is to replace one of them.</param>
     /// <param name="log">Gets each configuration.</param>
-    /// <param name="isAwaited">Clients wait for the volume's start.</param>
+    /// <param name="isAwaited">Whether clients wait for the volume to start, in which case the issuer polls faster.</param>
     public VolumeStorage(
         ClusterSpec spec, ClusterPaths paths, Func<(IReadOnlyList<ManagedProcess> Copies, ManagedProcess? Successor)> processes,
         LogFile log, bool isAwaited = false)

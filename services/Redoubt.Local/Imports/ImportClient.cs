@@ -11,7 +11,7 @@ internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How long the primary may be away, and how long an error may last. The agent goes on retrying after either.</summary>
+    /// <summary>How long a command waits for a silent primary, and through an error. The agent keeps retrying afterwards.</summary>
     private static readonly TimeSpan SilenceLimit = TimeSpan.FromMinutes(3), ErrorLimit = TimeSpan.FromSeconds(30);
 
     private string Name => paths.TryLoad()?.Name ?? Path.GetFileName(paths.Folder);
@@ -52,8 +52,8 @@ internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show
     }
 
     /// <summary>Returns when the copy is under way, or is refused. A refusal leaves the cluster as it was.</summary>
-    /// <param name="order">Null: the cluster was started with it.</param>
-    /// <param name="uri">With the password.</param>
+    /// <param name="order">Null if the order was saved before the cluster started.</param>
+    /// <param name="uri">The other server's URI, with the password.</param>
     /// <param name="cancellation">Ends the wait, not the import.</param>
     public async Task<ImportStatus> StartAsync(ImportOrder? order, string uri, CancellationToken cancellation)
     {
@@ -125,6 +125,7 @@ internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show
             : throw new CliException($"Another command has taken over", SeeStatus);
     }
 
+    /// <summary>Polls the status until the condition holds. Throws if the primary stays silent, or a problem lasts, too long.</summary>
     private async Task<ImportAnswer> UntilAsync(Func<ImportAnswer, bool> isDone, CancellationToken cancellation)
     {
         var silent = Stopwatch.StartNew();

@@ -22,10 +22,10 @@ internal sealed class LocalImport(ClusterHost host, CancellationToken stop)
     private readonly Lock _files = new();
     private Task _watching = Task.CompletedTask;
 
-    /// <summary>What the last Begin has replaced, until its copy is under way.</summary>
+    /// <summary>The files that the last Begin has replaced. Forget restores them, until the new import's copy is under way.</summary>
     private (ImportOrder? Order, string? Uri, ImportStatus? Status) _previous;
 
-    /// <summary>Call it before a compute starts: the order may lack a milestone that the status has.</summary>
+    /// <summary>Resumes a stored order. Call it before a compute starts, so that the order has the status's last milestone.</summary>
     public void Start()
     {
         if (File.Exists(_folder.OrderFile))
@@ -107,6 +107,7 @@ internal sealed class LocalImport(ClusterHost host, CancellationToken stop)
         }
     }
 
+    /// <summary>Merges the agent's report into the stored status and order, and saves them if something essential has changed.</summary>
     private ImportAnswer Record(ImportReport? report)
     {
         lock (_files)
@@ -164,7 +165,7 @@ internal sealed class LocalImport(ClusterHost host, CancellationToken stop)
                         + $"finish it, or run ./redoubt import cancel {host.Options}");
                 }
 
-                // A new skip is a new request, and must not repeat a cutover that was refused.
+                // The command repeats the unfinished import. A new --skip counts as a new request, so it does not retry a refused cutover.
                 order = order with { ClusterAddress = wanted.ClusterAddress ?? order.ClusterAddress, Skip = Skipped(order, wanted) };
                 bool resumes = status is { Phase: ImportPhases.Failed, IsPhysical: false } || wanted.Skip is not null;
                 order = resumes ? order with { Goal = wanted.Goal, Request = wanted.Request } : order;
@@ -175,7 +176,7 @@ internal sealed class LocalImport(ClusterHost host, CancellationToken stop)
             wanted = wanted.Direction == ImportDirection.Export ? wanted with { ClusterAddress = Address(wanted, server) } : wanted;
         }
 
-        // The agent checks as soon as it sees the order, so the level comes first.
+        // The agent runs its checks as soon as it sees the order, so wal_level is raised before the order is saved.
         if (wanted is { Goal: not ImportGoal.Check, Method: ImportMethod.Logical })
         {
             _ = ClusterFiles.WriteConfiguration(host.Stored, host.Paths, imports: true);
@@ -239,7 +240,7 @@ internal sealed class LocalImport(ClusterHost host, CancellationToken stop)
         }
     }
 
-    /// <summary>The cluster listens on the loopback interface only, so another machine needs a tunnel.</summary>
+    /// <summary>The address at which the other server reaches this cluster. It is on loopback, so another machine needs a tunnel.</summary>
     private string Address(ImportOrder wanted, Conninfo server)
     {
         string own = $"127.0.0.1:{host.Primary.Is.Environment[Variables.Port]}";

@@ -10,7 +10,7 @@ internal static class LocalLoad
 {
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>The <see cref="LoadQuery.Volume"/> of a branch, or of the cluster when that is null.</summary>
+    /// <summary>The <see cref="LoadQuery.Volume"/> of a branch, or of the cluster if the branch is null.</summary>
     public static async Task<string> VolumeAsync(ClusterPaths paths, string? branch, CancellationToken cancellation) => branch is null
         ? paths.RequireSpec().Volume.ToString("D")
         : (await BranchCalls.AskAsync(paths, new BranchRequest(BranchVerb.Show, branch), cancellation)).Branches[0].Volume;

@@ -3,7 +3,7 @@ namespace Redoubt.Local.Manifests;
 /// <summary>Finds the fields of a manifest that only Kubernetes supports. Every field that is not applied is reported.</summary>
 internal static class KubernetesOnly
 {
-    /// <summary>Fields that <c>up -f</c> applies, with all below them but <see cref="Alternatives"/>.</summary>
+    /// <summary>The fields that <c>up -f</c> applies, including their subfields, except those in <see cref="Alternatives"/>.</summary>
     private static readonly string[] Applied =
     [
         "spec.tls.secretName", "spec.tls.clientCASecretName",
@@ -31,7 +31,7 @@ internal static class KubernetesOnly
         ["spec.objectStore.verifyTimeout"] = "timeout(1)",
     };
 
-    /// <summary>Fields that decide which data a cluster has, or who writes it.</summary>
+    /// <summary>Fields that decide which data a cluster has, or who writes it. They are refused rather than ignored.</summary>
     private static readonly string[] Actions = ["spec.restoreTo", "spec.export", "spec.promote", "spec.demote", "spec.rejoin"];
 
     /// <summary>Kinds that hold or carry data, and the command for each.</summary>
@@ -59,10 +59,11 @@ internal static class KubernetesOnly
         }
     }
 
-    /// <summary>The notice that lists such fields and objects; null: the manifest has none.</summary>
+    /// <summary>The notice that lists the fields and objects that are not applied; null if the manifest has none.</summary>
     public static string? In(Manifest manifest) => Below(manifest.Written["spec"], "spec").Concat(manifest.Others).ToList() is [_, ..] names
         ? $"Not applied, because only Kubernetes supports them: {string.Join(", ", names)}." : null;
 
+    /// <summary>The paths at or below a node that are not applied. It descends only where a listed field lies deeper.</summary>
     private static IEnumerable<string> Below(ManifestNode? node, string path) => path switch
     {
         _ when node?.Value is null => [],

@@ -1,7 +1,7 @@
 namespace Redoubt.Local.Manifests;
 
 /// <summary>A value of a manifest, typed as kubectl types it, with aliases and merge keys resolved.</summary>
-/// <param name="line">Where it is written, from 1; for the value of a field, where the field's name is.</param>
+/// <param name="line">The line number, from 1. For the value of a field, it is the line of the field's name.</param>
 /// <param name="value">Null, a bool, a long, a double, a string, <see cref="Fields"/> or <see cref="Items"/>.</param>
 /// <param name="text">A scalar as it is written, without quotes.</param>
 internal sealed class ManifestNode(int line, object? value, string text = "")
@@ -20,7 +20,7 @@ internal sealed class ManifestNode(int line, object? value, string text = "")
     /// <summary>Null when it is no sequence.</summary>
     public List<ManifestNode>? Items => Value as List<ManifestNode>;
 
-    /// <summary>For a message: short, and on one line.</summary>
+    /// <summary>The value as a message shows it: short, and on one line.</summary>
     public string Shown => this switch
     {
         { Fields: not null } => "a mapping",

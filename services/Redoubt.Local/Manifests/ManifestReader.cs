@@ -7,8 +7,8 @@ using Redoubt.Control.Resources;
 namespace Redoubt.Local.Manifests;
 
 /// <summary>
-/// Reads a DatabaseCluster as <c>kubectl apply</c>, the API server and the operator together would: text, YAML, the choice of the object,
-/// the custom resource's schema and rules, the typed spec, its parameters.
+/// Reads a DatabaseCluster as <c>kubectl apply</c>, the API server and the operator together would. It decodes the text, parses the YAML,
+/// picks the cluster's object, checks its parameters and the custom resource's schema and rules, and builds the typed spec.
 /// </summary>
 internal static class ManifestReader
 {
@@ -35,7 +35,7 @@ internal static class ManifestReader
         var (parameterErrors, warnings) = JudgeParameters(written.At("spec.postgres.parameters"));
         var (admitted, schemaErrors) = SchemaValidator.Admit(written);
 
-        // The custom resource refuses some of the same parameters, with a remedy for Kubernetes.
+        // The schema refuses some of the same parameters, with advice meant for Kubernetes. Those duplicates are dropped.
         List<ManifestError> errors = [.. parameterErrors, .. schemaErrors.Where(error => parameterErrors.All(p => p.Line != error.Line))];
         if (errors.Count > 0)
         {
@@ -123,7 +123,10 @@ internal static class ManifestReader
             ]);
     }
 
-    /// <summary>To PostgreSQL's own parameters true is on and 1.10 is 1.1; to an application's, every value is text.</summary>
+    /// <summary>
+    /// Whether YAML's typing may have changed a value's meaning. PostgreSQL's own parameters take "on" and "true", or 1.10 and 1.1, for the
+    /// same. To a custom parameter, whose name has a dot, every value is text.
+    /// </summary>
     private static bool MayMislead(string name, string written, string read) => written != read
         && (name.Contains('.', StringComparison.Ordinal) || !(written.ToLowerInvariant() is "true" or "false" or "on" or "off"
             || (double.TryParse(written, CultureInfo.InvariantCulture, out double number) && YamlScalar.Format(number) == read)));

@@ -18,7 +18,7 @@ internal sealed partial class ManifestSecret(string file, ManifestNode written)
 
     private string? Namespace => written.At("metadata.namespace")?.Text;
 
-    /// <summary>Whether a Secret can have this name, which is then safe as a folder's.</summary>
+    /// <summary>Whether this is a valid name for a Secret. Such a name is also safe as a folder's name.</summary>
     public static bool IsName(string name) => NamePattern().IsMatch(name);
 
     /// <summary>The Secret of that name in the cluster's namespace; null: the file has none.</summary>
@@ -33,7 +33,7 @@ internal sealed partial class ManifestSecret(string file, ManifestNode written)
         [_, var second, ..] => throw second.Refusal(null, "is in the file twice; remove one of the two"),
     };
 
-    /// <summary>The value of a key, of which <c>stringData</c> counts before <c>data</c>; null: it has no such key.</summary>
+    /// <summary>The value of a key; null if it is missing. <c>stringData</c> takes precedence over <c>data</c>.</summary>
     public string? Optional(string key)
     {
         if (Entry(key) is not { } entry)

@@ -54,6 +54,7 @@ internal static partial class Remedies
             : $"{(path.Length == 0 ? "a DatabaseCluster" : path)} takes {string.Join(", ", known)}";
     }
 
+    /// <summary>The paths of the objects in a schema that have a field of that name, down to the given depth.</summary>
     private static IEnumerable<string> HomesOf(string name, ManifestNode schema, string path, int levels) =>
         levels == 0 ? [] : (schema["properties"]?.Fields ?? []).SelectMany(field => field.Key == name ? [path]
             : HomesOf(name, field.Value, path.Length == 0 ? field.Key : $"{path}.{field.Key}", levels - 1));

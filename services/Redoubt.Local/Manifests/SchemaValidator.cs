@@ -8,7 +8,7 @@ namespace Redoubt.Local.Manifests;
 /// </summary>
 internal sealed class SchemaValidator
 {
-    /// <summary>A definition says only that <c>metadata</c> is an object; the server knows its fields.</summary>
+    /// <summary>The schema of <c>metadata</c>. A custom resource definition leaves it out, because the API server knows it.</summary>
     private const string ObjectMeta = """
         type: object
         default: {}
@@ -43,14 +43,14 @@ internal sealed class SchemaValidator
     public static ManifestNode Cluster => ClusterSchema.Value;
 
     /// <summary>A DatabaseCluster as the API server would store it.</summary>
-    /// <returns>The object, of use only without errors, and the errors.</returns>
+    /// <returns>The object, which is usable only if there are no errors, and the errors.</returns>
     public static (JsonObject Value, IReadOnlyList<ManifestError> Errors) Admit(ManifestNode cluster)
     {
         var validator = new SchemaValidator();
         var value = validator.Convert(cluster, Cluster, "")!.AsObject();
         _ = value.Remove("status");
 
-        // Rules rely on types and patterns.
+        // The CEL rules assume valid types and patterns, so they run only if the checks above have passed.
         if (validator._errors.Count == 0)
         {
             var rules = new ValidationRules();
@@ -151,7 +151,7 @@ internal sealed class SchemaValidator
             }
         }
 
-        // A misspelt field is one error, not two.
+        // Missing fields are reported only if this object has no other error, so that a misspelt field is one error, not two.
         foreach (var missing in _errors.Count > errors ? [] : schema["required"]?.Items?.Where(name => node[name.Text] is null) ?? [])
         {
             Refuse(node, $"{Below(missing.Text)} is missing; add it");
@@ -216,6 +216,7 @@ internal sealed class SchemaValidator
         return JsonValue.Create(text);
     }
 
+    /// <summary>Checks a count against the schema's bounds, such as minLength and maxLength for "Length".</summary>
     private bool HasCount(ManifestNode node, int count, ManifestNode schema, string what, string path)
     {
         long least = schema["min" + what]?.Value as long? ?? 0, most = schema["max" + what]?.Value as long? ?? long.MaxValue;

@@ -19,7 +19,7 @@ internal sealed partial class ValidationRules
     {
         _cel.RegisterFunction("quantity", [typeof(string)], arguments => Quantity((string)arguments[0]!));
 
-        // Rules run once every value has its form.
+        // Rules run only after every value has matched its pattern, so isQuantity is always true.
         _cel.RegisterFunction("isQuantity", [typeof(string)], _ => true);
         _cel.RegisterFunction(
             "compareTo", [typeof(double), typeof(double)], arguments => (long)((double)arguments[0]!).CompareTo(arguments[1]));
@@ -31,7 +31,7 @@ internal sealed partial class ValidationRules
         Regex.IsMatch(text, pattern.Replace("$", @"\z", StringComparison.Ordinal), RegexOptions.CultureInvariant);
 
     /// <summary>The pattern of a text, and what to write if it does not match; null: any text is taken.</summary>
-    /// <remarks>A definition has it as its first rule where it can, because the API server has no message for a <c>pattern</c>.</remarks>
+    /// <remarks>Where possible, the pattern is the first rule, because the <c>pattern</c> keyword cannot carry a message.</remarks>
     public static (string Pattern, string Remedy)? FormOf(ManifestNode schema)
     {
         if (schema["x-kubernetes-validations"]?.Items is [var first, ..]
@@ -44,19 +44,21 @@ internal sealed partial class ValidationRules
     }
 
     /// <summary>The rules of one schema node that a value breaks.</summary>
-    /// <param name="value">With its defaults, and of the right types.</param>
-    /// <param name="written">The same as it is written, for lines.</param>
+    /// <param name="value">The value, with defaults filled in and types checked.</param>
+    /// <param name="written">The same value as written in the file, for line numbers.</param>
     public IEnumerable<ManifestError> Broken(ManifestNode schema, JsonNode? value, ManifestNode written)
     {
         Dictionary<string, object?>? variables = null;
         foreach (var validation in schema["x-kubernetes-validations"]?.Items ?? [])
         {
-            // A rule with oldSelf is about changes, and one with the status spares clusters that exist. Forms are checked before.
+            // Rules that use oldSelf or the status concern existing clusters. Rules that are patterns have been checked already.
             string rule = validation["rule"]!.Text;
             bool isSkipped = rule.Contains("oldSelf", StringComparison.Ordinal) || rule.Contains("self.status", StringComparison.Ordinal)
                 || FormPattern().IsMatch(rule);
             if (!isSkipped && !Holds(rule, variables ??= new() { ["self"] = ToCel(value) }))
             {
+                // The error points to the last written field that the rule mentions, or for self.all(...) to the first entry that breaks
+                // it.
                 var named = FieldPattern().Matches(rule.Replace(EscapedImport, "import")).Select(field => written.At(field.Groups[1].Value))
                     .LastOrDefault(f => f is not null);
                 if (value is JsonObject map && rule.StartsWith("self.all(", StringComparison.Ordinal))

@@ -5,8 +5,8 @@ using YamlDotNet.Core.Events;
 namespace Redoubt.Local.Manifests;
 
 /// <summary>
-/// Makes nodes of YamlDotNet's events. Its own object model cannot serve: it has no bounds on depth and aliases, no merge keys, and
-/// other types than kubectl.
+/// Builds <see cref="ManifestNode"/> trees from YamlDotNet's parser events. YamlDotNet's own object model does not limit nesting or alias
+/// expansion, has no merge keys, and types scalars differently from kubectl.
 /// </summary>
 internal sealed class YamlComposer(string file, string yaml)
 {
@@ -32,7 +32,7 @@ internal sealed class YamlComposer(string file, string yaml)
         }
         catch (Exception e) when (e is YamlException or InvalidOperationException or ArgumentException or OverflowException)
         {
-            // YamlDotNet's scanner has the last three for some broken input, such as a bracket that is never closed.
+            // YamlDotNet's scanner throws the last three exception types for some broken input, such as an unclosed bracket.
             throw composer.NotYaml(e as YamlException);
         }
     }
@@ -171,7 +171,7 @@ internal sealed class YamlComposer(string file, string yaml)
             foreach (var (name, value) in source.Fields
                 ?? throw Refusal(line, $"<< merges mappings, not {source.Shown}; write <<: *anchor"))
             {
-                // YAML lets the field win, kubectl whichever comes last.
+                // In YAML a written field overrides a merged one; in kubectl the later one wins. Where they would differ, it is refused.
                 if (written.TryGetValue(name, out int earlier))
                 {
                     throw Refusal(line, $"<< would replace {ManifestNode.Show(name)} of line {earlier}; write << before the other fields");
@@ -241,8 +241,8 @@ internal sealed class YamlComposer(string file, string yaml)
 
     private CliException Refusal(int line, string message) => ManifestError.Refusal(file, line, message);
 
-    /// <param name="Size">About the characters that it would take without aliases.</param>
-    /// <param name="Levels">Mappings and sequences on its longest path.</param>
+    /// <param name="Size">The approximate number of characters with all aliases expanded.</param>
+    /// <param name="Levels">The nesting depth of mappings and sequences.</param>
     private sealed record Composed(ManifestNode Node, long Size, int Levels)
     {
         public static Composed Of(ManifestNode node, List<Composed> parts) =>

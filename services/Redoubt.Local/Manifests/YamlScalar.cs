@@ -75,6 +75,7 @@ internal static partial class YamlScalar
             return null;
         }
 
+        // A whole number such as 1.0 or 1e3 becomes an integer, as it does on the way through kubectl's JSON.
         return long.TryParse(Format(number), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long whole)
             ? whole : (object)number;
     }

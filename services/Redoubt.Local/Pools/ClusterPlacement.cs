@@ -21,6 +21,7 @@ internal static class ClusterPlacement
             throw PoolSupervisor.NotRunning(new(down[0]));
         }
 
+        // Only a cluster that wants a pool and has no storage yet is placed here. Existing copies move after the start.
         if (spec.StoragePool is null || spec.Placements is not null || spec.Kept is not null || File.Exists(paths.For(spec).Membership)
             || spec.Disks.Any(disk => VolumeFolders.DataIn(paths.Process(disk), spec.VolumeFolder).Any()))
         {
@@ -36,7 +37,7 @@ internal static class ClusterPlacement
         }
         catch (CliException e) when (spec.RestoredFrom is not null)
         {
-            // The cluster or the branch that it replaces has stopped already.
+            // A restore does not fail for lack of room, because the cluster or branch that it replaces has stopped already.
             Console.Error.WriteLine($"Warning: {spec.Name} gets dedicated storage. {e.Message}");
             return spec with { StoragePool = null, StorageSizeBytes = null };
         }
@@ -51,12 +52,12 @@ internal static class ClusterPlacement
             .Select(copy => copy.Index),
     ];
 
-    /// <summary>A new place for each of some copies, on a node if one is named; none if the spec wants no pool.</summary>
+    /// <summary>Chooses a new place for each given copy, on the named node if there is one. Empty if the spec wants no pool.</summary>
     public static async Task<List<DiskPlacement>> ChooseAsync(
         ClusterSpec spec, IEnumerable<int> copies, CancellationToken cancellation, string? node = null) =>
         spec.StoragePool is null ? [] : Choose(spec, await ReadAsync(spec, cancellation, node), copies);
 
-    /// <exception cref="CliException">A node of the cluster cannot promise its size.</exception>
+    /// <exception cref="CliException">One of the cluster's nodes has no room for its quota.</exception>
     public static async Task RequireRoomAsync(ClusterSpec spec, CancellationToken cancellation)
     {
         using var client = new PoolClient(new(spec.StoragePool!));
@@ -89,7 +90,7 @@ internal static class ClusterPlacement
         return hasMoved;
     }
 
-    /// <summary>Forgets the disks that no volume has, and on which none has left a claim.</summary>
+    /// <summary>Removes the placements of disks that no volume uses and that hold no claim file.</summary>
     public static ClusterSpec Prune(ClusterSpec spec, ClusterPaths paths)
     {
         var used = (spec.Kept ?? []).SelectMany(kept => kept.In(spec).Disks).Concat(spec.Disks)
@@ -98,7 +99,7 @@ internal static class ClusterPlacement
         return spec with { Placements = left is { Count: > 0 } ? left : null };
     }
 
-    /// <summary>The nodes of its pool on which it has a disk, or is about to.</summary>
+    /// <summary>The nodes of the cluster's pool on which it has a disk, or is about to get one.</summary>
     public static List<string> NodesOf(ClusterSpec spec) =>
         [.. spec.Placements?.Values.Where(disk => disk.Pool == spec.StoragePool).Select(disk => disk.Node) ?? []];
 

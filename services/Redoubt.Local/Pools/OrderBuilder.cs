@@ -25,7 +25,7 @@ internal sealed class OrderBuilder
 
     private readonly Dictionary<string, ByteString> _files = [];
 
-    /// <summary>The order without a revision.</summary>
+    /// <summary>Builds the order. The caller sets its revision.</summary>
     /// <exception cref="CliException">An object store has no keys, or the restore file is damaged.</exception>
     public TenantOrder Build(ManagedProcess.Definition copy, TenantClaim claim)
     {
@@ -60,7 +60,7 @@ internal sealed class OrderBuilder
     private static string With(string url, string parameter, string? value) => value is null || TenantPaths.Has(url, parameter) ? url
         : $"{url}{(url.Contains('?') ? '&' : '?')}{parameter}={Uri.EscapeDataString(value)}";
 
-    /// <summary>A file that is missing is left out, and the tenant misses it as a process would.</summary>
+    /// <summary>Adds a file, or the key files in a folder, to the order. A missing file is left out, so the tenant lacks it too.</summary>
     private string Collect(string path)
     {
         path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
@@ -73,6 +73,7 @@ internal sealed class OrderBuilder
         return path;
     }
 
+    /// <summary>Adds the environment's endpoint, region and access keys to an object store's URL, unless the URL has its own.</summary>
     private string WithEnvironment(string url)
     {
         if (TenantPaths.IsFolder(url))

@@ -9,7 +9,7 @@ namespace Redoubt.Local.Pools;
 internal sealed class PoolChanges(PoolPaths paths, CancellationToken cancellation)
 {
     /// <summary>Starts a node, and moves copies of running clusters to it until its zone is even.</summary>
-    /// <param name="zone">Null: the one with the fewest nodes.</param>
+    /// <param name="zone">The node's zone; null means the zone with the fewest nodes.</param>
     public async Task AddNodeAsync(string? zone)
     {
         PoolSupervisor.RequireRunning(paths);
@@ -35,7 +35,7 @@ internal sealed class PoolChanges(PoolPaths paths, CancellationToken cancellatio
         _ = await paths.ChangeAsync(spec => BeginDrain(spec, name, clusters.ConvertAll(each => each.Spec!)), cancellation);
         await new PoolMoves(paths, cancellation).EmptyAsync(name);
 
-        // Each cluster that is left ends an interrupted move, waits for its other copies, or says why it cannot move.
+        // Each cluster is then asked itself: it ends an interrupted move, waits for its other copies, or says why it cannot move.
         bool haveMoved = true;
         foreach (var (cluster, spec) in clusters)
         {
@@ -55,7 +55,7 @@ internal sealed class PoolChanges(PoolPaths paths, CancellationToken cancellatio
         Console.WriteLine($"{name} is drained and removed.");
     }
 
-    /// <summary>Deletes the copies of a volume that its cluster does not have, or all if the user says that the cluster is gone.</summary>
+    /// <summary>Deletes a volume's copies that its cluster does not use, or all if no cluster is found. Both need --force.</summary>
     /// <exception cref="CliException">The pool has none, or they may be needed.</exception>
     public async Task DeleteVolumeAsync(string volume, bool force)
     {

@@ -9,7 +9,7 @@ namespace Redoubt.Local.Pools;
 /// <summary>Calls the nodes of a local pool with the pool's certificate.</summary>
 internal sealed class PoolClient : IDisposable
 {
-    /// <summary>An order may have to close a tenant first.</summary>
+    /// <summary>Orders get longer than status calls, because an order may have to close a tenant first.</summary>
     private static readonly TimeSpan OrderTimeout = TimeSpan.FromSeconds(30), StatusTimeout = TimeSpan.FromSeconds(10);
 
     private readonly PoolPaths _paths;
@@ -40,7 +40,7 @@ internal sealed class PoolClient : IDisposable
 
     public PoolService.PoolServiceClient Of(PoolNodeSpec node) => new(_channels.ChannelTo(node.Endpoint));
 
-    /// <summary>What each node has once the pending orders are carried out; null for one that does not answer.</summary>
+    /// <summary>Delivers the pending orders, and then returns each node's status; null for a node that does not answer.</summary>
     public async Task<(PoolNodeSpec Node, NodeStatus? Status)[]> AskAsync(CancellationToken cancellation)
     {
         await DeliverAsync(cancellation);

@@ -6,10 +6,10 @@ using Redoubt.Orchestration.Pools;
 namespace Redoubt.Local.Pools;
 
 /// <summary>A running cluster with its copies, as input for moves and restarts in a pool.</summary>
-/// <param name="Copies">By index.</param>
+/// <param name="Copies">The cluster's copies, in index order.</param>
 internal sealed record PoolCluster(ClusterPaths Paths, ClusterSpec Spec, IReadOnlyList<NodeRoll.Copy> Copies)
 {
-    /// <summary>The clusters that have a place on any node, whether they run and its disk is there or not.</summary>
+    /// <summary>The clusters with a copy in the pool, running or not. A cluster whose spec cannot be read is included.</summary>
     public static List<ClusterPaths> All(PoolPaths pool) =>
     [
         .. new PoolOwners(pool).All().Select(PoolOwners.Find).OfType<ClusterPaths>().Distinct()
@@ -27,7 +27,7 @@ internal sealed record PoolCluster(ClusterPaths Paths, ClusterSpec Spec, IReadOn
 
     public NodeRoll.Volume ToVolume() => new(Spec.Name, Copies, IsMoving: Spec.Replacing is not null);
 
-    /// <param name="usedBytes">What a copy of the volume takes.</param>
+    /// <param name="usedBytes">The disk space that one copy of the volume uses.</param>
     public WantedMove MoveOf(NodeRoll.Copy copy, long usedBytes) => new(
         $"{Spec.Volume}", copy.Index, copy.Node, ClusterDefinition.ZoneOf(Spec.FirstZone + copy.Index),
         Spare: Copies.Count(each => each.IsComplete) - Spec.WriteQuorum, IsSourceLost: !copy.IsComplete)

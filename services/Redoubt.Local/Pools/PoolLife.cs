@@ -65,7 +65,7 @@ internal sealed class PoolLife(PoolPaths paths, CancellationToken cancellation)
         throw new CliException($"The storage pool was not ready within {Deadline.TotalSeconds:0} s", $"see {paths.Common.Logs}.");
     }
 
-    /// <exception cref="CliException">It shall be destroyed and has tenants, or it does not stop.</exception>
+    /// <exception cref="CliException">The pool is to be destroyed but has tenants, or it does not stop.</exception>
     public async Task<string> StopAsync(bool destroy, bool force)
     {
         if (!File.Exists(paths.Spec))
@@ -99,7 +99,7 @@ internal sealed class PoolLife(PoolPaths paths, CancellationToken cancellation)
 
     private static void Require(bool holds, string problem) => _ = holds ? 0 : throw CliException.Usage(problem);
 
-    /// <summary>The disks are asked, because a node may be down.</summary>
+    /// <summary>Throws if the pool has tenants. It reads the folders instead of asking the nodes, which may be down.</summary>
     private void RequireNoTenant(PoolStatus status)
     {
         var names = paths.Load().Nodes.SelectMany(node => new PendingOrders(paths).Remaining(node.Name))
@@ -111,7 +111,7 @@ internal sealed class PoolLife(PoolPaths paths, CancellationToken cancellation)
         }
     }
 
-    /// <param name="unused">Unless it is null, a tenant that has come since this status still saves the pool.</param>
+    /// <param name="unused">If not null, the check for tenants is repeated, in case one has arrived since this status.</param>
     private void Destroy(PoolStatus? unused)
     {
         if (unused is not null)

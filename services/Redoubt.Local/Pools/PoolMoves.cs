@@ -11,7 +11,7 @@ internal sealed class PoolMoves(PoolPaths paths, CancellationToken cancellation)
     private readonly Dictionary<Task, GrantedMove> _underWay = [];
     private readonly HashSet<(string Volume, int Copy)> _tried = [];
 
-    /// <summary>Reports a move's failure, so that the other clusters go on.</summary>
+    /// <summary>Runs a move. A failure is printed and returned as false, so that the other clusters can go on.</summary>
     public static async Task<bool> TryAsync(string cluster, Func<Task> move)
     {
         try
@@ -26,7 +26,7 @@ internal sealed class PoolMoves(PoolPaths paths, CancellationToken cancellation)
         }
     }
 
-    /// <summary>Moves the copies off a node that can go now.</summary>
+    /// <summary>Moves all copies off a node, except those that cannot move now.</summary>
     public Task EmptyAsync(string node) => RunAsync([node], isOptional: false);
 
     /// <summary>Moves copies until no further one makes a zone more even.</summary>

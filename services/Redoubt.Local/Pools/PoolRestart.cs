@@ -16,7 +16,7 @@ internal sealed class PoolRestart(PoolPaths paths, CancellationToken cancellatio
 
     private readonly HashSet<string> _restarted = [];
 
-    /// <param name="timeout">For each wait.</param>
+    /// <param name="timeout">Applies to each wait separately.</param>
     /// <exception cref="CliException">A node does not start, or a wait is too long. The other nodes run as they did.</exception>
     public async Task RunAsync(TimeSpan timeout)
     {
@@ -51,7 +51,7 @@ internal sealed class PoolRestart(PoolPaths paths, CancellationToken cancellatio
     {
         PoolSupervisor.RequireRunning(paths);
 
-        // Before anybody is asked: while an order is there, also that of an interrupted command, the old process may answer.
+        // Restart orders are checked first: while one exists, even from an interrupted command, the old process may still answer.
         if (paths.Load().Present.FirstOrDefault(node => File.Exists(paths.RestartOf(node.Name))) is { } stopping)
         {
             return new(null, $"{stopping.Name} to stop");

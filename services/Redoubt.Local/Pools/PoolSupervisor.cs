@@ -13,7 +13,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(500), StopTimeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>A tenant's archive must be where its own cluster says, whatever the pool's environment has.</summary>
+    /// <summary>Variables that are cleared for nodes. A tenant's archive must follow its cluster's settings, not the pool's.</summary>
     private static readonly string[] NotInherited =
         [Variables.Volume, Variables.Tls, "AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3", "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_CA_BUNDLE"];
 
@@ -25,7 +25,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
     private DateTimeOffset _renewedAt = DateTimeOffset.UtcNow;
     private Task _delivery = Task.CompletedTask;
 
-    /// <summary>Null: none runs.</summary>
+    /// <summary>The process ID of the pool's supervisor; null if none runs.</summary>
     public static int? PidOf(PoolPaths paths) => File.Exists(paths.SupervisorPid) && LockFile.IsHeld(paths.Common.Lock)
         && int.TryParse(File.ReadAllText(paths.SupervisorPid), CultureInfo.InvariantCulture, out int pid) ? pid : null;
 
@@ -76,6 +76,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
 
     private static string FailureFile(PoolPaths paths, string node) => Path.Combine(paths.Common.Logs, $"{node}.failure");
 
+    /// <summary>One pass of the main loop: restarts, starts and removes nodes to match the spec, and records their failures.</summary>
     private async Task FollowAsync(PoolSpec spec, CancellationToken cancellation)
     {
         foreach (var node in spec.Present)

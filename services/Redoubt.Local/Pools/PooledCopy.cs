@@ -15,11 +15,13 @@ namespace Redoubt.Local.Pools;
 internal sealed class PooledCopy(ManagedProcess.Definition definition, Spawner spawner, LogFile log)
     : ManagedProcess(definition, spawner, log)
 {
-    /// <summary>The files of a copy that starts are followed closely: clients of an upgrade wait for its restore file.</summary>
+    /// <summary>
+    /// How often the order's files are checked for changes. It is fast at a start: an upgrade waits for the restore file.
+    /// </summary>
     private static readonly TimeSpan StartingPoll = TimeSpan.FromMilliseconds(50), OpenPoll = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>A node that is silent for so long counts as a process that cannot start, so no move waits for it.</summary>
+    /// <summary>After its node has been silent this long, the copy counts as unable to start, so that no move waits for it.</summary>
     private static readonly TimeSpan LostAfter = TimeSpan.FromSeconds(15);
 
     private readonly Action _announce = spawner.Announce;
@@ -58,7 +60,7 @@ internal sealed class PooledCopy(ManagedProcess.Definition definition, Spawner s
 
     public override Task StopAsync(TimeSpan patience) => LockedAsync(EndAsync);
 
-    /// <summary>A tenant cannot be killed without its neighbours, so it is closed.</summary>
+    /// <summary>Closes the tenant instead of killing it, because it shares its node's process with other tenants.</summary>
     public override Task KillAsync(bool stay, bool wipe) => LockedAsync(async () =>
     {
         bool comesBack = _run is not null && !stay;
@@ -92,7 +94,7 @@ internal sealed class PooledCopy(ManagedProcess.Definition definition, Spawner s
             claim.Write(Is.Folder);
             new PoolOwners(claim.Pool()).Register(claim);
 
-            // Its pool may be gone, which the other copies survive.
+            // The client is created lazily, because the pool may be gone, and that must not stop the cluster's other copies.
             var client = new Lazy<PoolClient>(() => new(claim.Pool()), LazyThreadSafetyMode.PublicationOnly);
             var stop = new CancellationTokenSource();
             State = Running;
@@ -169,7 +171,7 @@ internal sealed class PooledCopy(ManagedProcess.Definition definition, Spawner s
         var before = await node.GetNodeAsync(new() { Volume = claim.Id.Volume }, PoolClient.Call(stop));
         ulong revision = (before.Tenants.FirstOrDefault()?.Revision ?? 0) + 1;
 
-        // Not cancelled, or the stop that follows could overtake it.
+        // This call is not cancellable, because the StopTenant call that follows a cancellation could overtake it.
         var status = await node.PutTenantAsync(new TenantOrder(order) { Revision = revision }, PoolClient.Call(default));
         while (status.Revision == revision)
         {

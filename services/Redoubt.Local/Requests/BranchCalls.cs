@@ -12,7 +12,7 @@ internal static class BranchCalls
     public static async Task<BranchAnswer> AskAsync(ClusterPaths paths, BranchRequest request, CancellationToken cancellation) =>
         (await ControlClient.AskAsync(paths, new ControlRequest.OnBranch(request), cancellation)).Branches!;
 
-    /// <summary>Refuses something that a cluster's branches would not survive.</summary>
+    /// <summary>Throws if the cluster has branches. It guards operations that they would not survive.</summary>
     /// <param name="paths">The cluster, which need not run.</param>
     /// <param name="what">Completes "NAME cannot …".</param>
     public static async Task RequireNoneAsync(ClusterPaths paths, string name, string what, CancellationToken cancellation)

@@ -13,12 +13,12 @@ internal sealed record BranchRequest(BranchVerb Verb, string? Name = null)
     /// <summary>Where in the parent's history; null: now.</summary>
     public BranchPoint? At { get; init; }
 
-    /// <summary>From now; 0: never.</summary>
+    /// <summary>The branch's lifetime, counted from now; 0 means that it never expires.</summary>
     public long? ExpiresAfterMs { get; init; }
 
     public long? MaxBytes { get; init; }
 
-    /// <summary>0: never.</summary>
+    /// <summary>The idle time before the branch's compute sleeps; 0 means never.</summary>
     public long? SleepAfterMs { get; init; }
 
     /// <summary>Whether it is archived.</summary>
@@ -27,7 +27,7 @@ internal sealed record BranchRequest(BranchVerb Verb, string? Name = null)
     /// <summary>SQL that runs once before any client gets in.</summary>
     public string? Script { get; init; }
 
-    /// <summary>Null: the application's database, else <c>postgres</c>.</summary>
+    /// <summary>The database in which the script runs; null means the application's, or else <c>postgres</c>.</summary>
     public string? ScriptDatabase { get; init; }
 
     /// <summary>The role in the URI of the answer; null: the branch's own choice.</summary>

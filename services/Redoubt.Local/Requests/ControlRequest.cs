@@ -3,7 +3,7 @@ using Redoubt.Local.Clusters;
 
 namespace Redoubt.Local.Requests;
 
-/// <summary>What a command asks of a cluster's supervisor. Supervisors of all releases understand the first three.</summary>
+/// <summary>A command's request to a cluster's supervisor. Every release understands Status, Starting and Down.</summary>
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "command")]
 [JsonDerivedType(typeof(Status), "status"), JsonDerivedType(typeof(Starting), "starting"), JsonDerivedType(typeof(Down), "down")]
 [JsonDerivedType(typeof(Release), "release"), JsonDerivedType(typeof(Apply), "apply"), JsonDerivedType(typeof(Reload), "reload")]
@@ -18,7 +18,7 @@ namespace Redoubt.Local.Requests;
 [JsonDerivedType(typeof(OnImport), "import"), JsonDerivedType(typeof(OnUpgrade), "upgrade")]
 internal abstract record ControlRequest
 {
-    /// <summary>Asks for a status with the storage of a volume. That of a kept one is started, and runs while it is asked for.</summary>
+    /// <summary>The status request that includes a volume's storage. A kept volume's storage runs only while such requests come.</summary>
     public static ControlRequest StatusOf(ClusterPaths paths, Guid? volume) =>
         paths.TryLoad()?.Kept?.Any(kept => kept.Volume == volume) == true ? new KeptStatus(volume!.Value) : new Status();
 
@@ -67,7 +67,7 @@ internal abstract record ControlRequest
     /// <summary>Asks how to read the load history from each copy that runs.</summary>
     internal sealed record Load : ControlRequest;
 
-    /// <param name="Force">No quorum is waited for.</param>
+    /// <param name="Force">Answer without waiting for a quorum.</param>
     internal sealed record KeptStatus(Guid Volume, bool Force = false) : ControlRequest;
 
     internal sealed record ListKept : ControlRequest;

@@ -17,17 +17,17 @@ internal sealed record ListedBranch
     /// <summary>The branch that it was made from, or the cluster's name.</summary>
     public required string Parent { get; init; }
 
-    /// <summary>It has everything of its parent up to here.</summary>
+    /// <summary>The branch point: the branch has its parent's changes up to this LSN.</summary>
     public required string Lsn { get; init; }
 
     public required string State { get; init; }
 
     public required string Uri { get; init; }
 
-    /// <summary>What it adds to one copy.</summary>
+    /// <summary>The disk space that the branch adds to one storage copy.</summary>
     public required long Bytes { get; init; }
 
-    /// <summary>Null: never.</summary>
+    /// <summary>When the branch expires; null means never.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.Never)]
     public string? Expires { get; init; }
 

@@ -5,10 +5,10 @@ namespace Redoubt.Local.Requests;
 /// <summary>What may change in a stream. A null member stays as it is.</summary>
 internal sealed record StreamChange
 {
-    /// <summary>The <see cref="Sasl"/> that turns it off.</summary>
+    /// <summary>The value of <see cref="Sasl"/> that turns SASL off.</summary>
     public const string NoSasl = "none";
 
-    /// <summary>Empty: all tables.</summary>
+    /// <summary>The tables to publish; an empty list means all tables.</summary>
     public IReadOnlyList<string>? Tables { get; init; }
 
     public bool? SkipTruncates { get; init; }
@@ -51,6 +51,7 @@ internal sealed record StreamChange
         {
             stream = stream with { Kafka = ApplyTo(kafka, secrets) };
         }
+        // With the general options cleared, anything that remains is an option for Kafka.
         else if (this with { Tables = null, SkipTruncates = null, PublishViaPartitionRoot = null, SnapshotRequests = null }
             != new StreamChange())
         {

@@ -45,7 +45,7 @@ internal static class SnapshotRestore
         }
     }
 
-    /// <summary>A cluster like the source, which begins with one of its snapshots.</summary>
+    /// <summary>Prepares a cluster that has the source's settings and begins at one of its snapshots.</summary>
     /// <exception cref="CliException">The source does not run, there is no such snapshot, or the new cluster is there.</exception>
     public static async Task<ClusterSpec> PrepareAsync(
         ClusterPaths source, string snapshot, string name, ClusterPaths paths, int? port, int? groups, CancellationToken cancellation)
@@ -107,7 +107,7 @@ internal static class SnapshotRestore
         RequireUnusedName(source, of, name);
         using var client = await SnapshotClient.OpenAsync(source, of.Volume, cancellation);
 
-        // A restore that was broken off before there was a cluster has left one that nobody needs.
+        // An earlier restore that was interrupted before its cluster existed may have left a pin that nobody needs.
         string neededBy = $"cluster {name}, until all is copied";
         foreach (var left in (await client.ListAsync(cancellation))
             .Where(s => s.NeededBy == neededBy && s.Name.StartsWith($"restore-{name}-", StringComparison.Ordinal)))

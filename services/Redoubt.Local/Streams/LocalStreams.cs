@@ -119,7 +119,7 @@ internal sealed class LocalStreams(ClusterHost host) : IAsyncDisposable
         return [.. all.OrderBy(stream => stream.Name, StringComparer.Ordinal)];
     }
 
-    /// <returns>What will be restarted; null: nothing.</returns>
+    /// <returns>A notice of the restart that the stream needs; null if it needs none.</returns>
     private async Task<string?> CheckAsync(StreamDefinition stream)
     {
         var spec = host.Stored;
@@ -240,7 +240,7 @@ internal sealed class LocalStreams(ClusterHost host) : IAsyncDisposable
             var held = listing.Tables.Where(table => table.State == StreamTableStates.Held).ToList();
             var others = requested.Select(SqlTableName.Parse).Where(table => !held.Exists(one => one.Name == table.ToString()));
 
-            // A stream can stop at the change of a table that is dropped, or not in its publication yet.
+            // A stopped stream is not checked: it may have stopped at a table that is dropped, or not in its publication yet.
             await TableCheck.RequirePublishedAsync(primary, stream, listing.State == StreamStates.Stopped ? [] : others, _stop.Token);
         }
 

@@ -11,7 +11,7 @@ internal static class StreamClient
     private const string Gone = "another command has deleted it.";
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100), ProgressInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long a command waits for a stream that is itself waiting.</summary>
+    /// <summary>How long a command waits for a stream that is itself waiting for its destination, or for its database.</summary>
     private static readonly TimeSpan DestinationTimeout = TimeSpan.FromSeconds(15), DatabaseTimeout = TimeSpan.FromSeconds(90);
 
     /// <summary>The streams, also of a cluster that does not run.</summary>
@@ -19,8 +19,8 @@ internal static class StreamClient
         (await ControlClient.TryAskAsync(paths, new ControlRequest.OnStream(new(StreamVerb.List)), cancellation))?.Streams!.Streams
         ?? new StreamFolder(paths).DescribeAll(paths.RequireSpec().Name);
 
-    /// <summary>Creates a stream, and returns when it has its starting point. One that does not get there is deleted again.</summary>
-    /// <param name="cancellation">Gives up, and deletes it.</param>
+    /// <summary>Creates a stream, and returns once it captures every new commit. A stream that fails before that is deleted.</summary>
+    /// <param name="cancellation">Ends the wait, and deletes the stream.</param>
     /// <param name="change">Further settings, and the credentials.</param>
     public static async Task<StreamListing> CreateAsync(
         ClusterPaths paths, StreamDefinition stream, CancellationToken cancellation,
@@ -34,7 +34,7 @@ internal static class StreamClient
 
         string? newFolder = stream.Folder is { } folder && !Path.Exists(folder) ? folder : null;
 
-        // The supervisor would go on without us, and the deletion must come after it.
+        // Not cancellable: the supervisor would finish the creation anyway, and the deletion below must come after it.
         _ = await AskAsync(paths, request with { Verb = StreamVerb.Create }, CancellationToken.None);
         try
         {
@@ -86,7 +86,7 @@ internal static class StreamClient
             Console.Error.WriteLine(notice);
         }
 
-        // In any other state, it is a new stream of the same name.
+        // A stream of this name in any state but Deleting is a new one.
         var left = await WaitAsync(paths, request.Name!, s => s.State != StreamListing.Deleting, progress, cancellation);
         if (left is { State: StreamListing.Deleting })
         {
@@ -110,7 +110,7 @@ internal static class StreamClient
                 return stream;
             }
 
-            // Between its attempts a waiting stream is starting again, so the time counts from the first.
+            // A waiting stream shows as starting between its retries, so the clock runs from its first wait and is never reset.
             if (stream.State is StreamStates.Waiting or StreamListing.Deleting)
             {
                 waiting.Start();

@@ -31,11 +31,11 @@ internal static class StreamCompatibility
     }
 
     /// <summary>
-    /// Moves the event folders inside a cluster's folder to the restored cluster, whose streams learn from the position there that the
-    /// volume has changed. The previous cluster drops their slots when it starts: two must not share a destination.
+    /// Moves the event folders inside a cluster's folder to the restored cluster. Its streams learn from the positions stored there that
+    /// the volume has changed. The previous cluster's streams are marked for deletion, as two must not share a destination.
     /// </summary>
-    /// <param name="restored">The one that is about to take its place.</param>
-    /// <param name="place">That place, which the streams' destinations name.</param>
+    /// <param name="restored">The cluster that is about to replace the previous one.</param>
+    /// <param name="place">The cluster's original folder, which the streams' destinations name.</param>
     public static void HandOver(ClusterPaths previous, ClusterPaths restored, ClusterPaths place)
     {
         var from = new StreamFolder(previous);

@@ -20,7 +20,7 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>The variables that change with the cluster.</summary>
+    /// <summary>The environment variables that depend on the cluster. A process restarts when one of them changes.</summary>
     private static readonly string[] Followed =
         [Variables.StreamGateway, Variables.Segments, Variables.ServerTlsDir, Variables.SuperuserPasswordFile];
     private readonly ClusterHost _host;
@@ -31,7 +31,7 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
     /// <summary>A record that the stream's process does not have yet. It may differ in its credentials alone.</summary>
     private StreamRecord? _wanted;
 
-    /// <summary>The processes stopped for a restart. One that a drill has stopped stays down; one that has given up starts again.</summary>
+    /// <summary>The processes that are stopped for a restart. Starts is false for one that a drill had stopped: it stays down.</summary>
     private List<(ManagedProcess Process, ManagedProcess.Definition Wanted, bool Starts)> _stopped = [];
 
     /// <summary>True while this class starts, restarts or ends the processes, so that a stopped one is not blamed on a drill.</summary>
@@ -85,7 +85,7 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
         }
     }
 
-    /// <summary>The slot's drop is awaited apart from the restart, so that no command waits for it.</summary>
+    /// <summary>IsDeleted is always false: LocalStreams waits for the slot's drop separately, so that no command blocks on it.</summary>
     public Task<StreamLife.View> ObserveAsync(CancellationToken cancellation) =>
         Task.FromResult(new StreamLife.View(IsDeleted: false, HasProcess: _stopped.Count == 0, IsCurrent: Outdated().Count == 0));
 
@@ -131,7 +131,7 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
 
     public async Task<StreamListing> DescribeAsync()
     {
-        // The record first: a report is never of an earlier one.
+        // The record is read before the report, so that the report never describes an earlier record.
         var record = _record;
         var report = await AskAsync();
         string? absence = report?.State is null ? await AbsenceAsync(Stream)
@@ -191,7 +191,7 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
         _readerLog.Dispose();
         try
         {
-            // In shared memory, where others can make a link of that name: this call does not follow it.
+            // The socket's folder is in shared memory, where another user could make a link of that name. Delete follows no link.
             if (Path.GetDirectoryName(ReaderSocket) is { } sockets && sockets != ReaderFolder)
             {
                 Directory.Delete(sockets, recursive: true);
@@ -199,7 +199,7 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The reader has not made it.
+            // The reader has not created the folder.
         }
     }
 
@@ -212,7 +212,7 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
                 .Any(name => p.Process.Is.Environment.GetValueOrDefault(name) != p.Wanted.Environment.GetValueOrDefault(name))),
     ];
 
-    /// <summary>Why a process does not run and will not by itself; null: it does, or will.</summary>
+    /// <summary>Why a process is down and will not restart by itself; null if it runs or will restart.</summary>
     private async Task<string?> AbsenceAsync(ManagedProcess process) => process switch
     {
         { Failure: { } failure } => $"{process.Is.Name} cannot start: {failure.TrimEnd('.')}; see {_host.Paths.LogOf(process.Is.Name)}.",
@@ -223,7 +223,7 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
 
     private ManagedProcess.Definition DefineStream(StreamRecord record)
     {
-        // Empty, not null: the user's own environment may have such variables.
+        // Unused settings are empty rather than null, so that they override variables in the user's own environment.
         var settings = new StreamEnvironment
         {
             Definition = record.Definition,
@@ -237,7 +237,7 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
             Drop = record.IsDeleting,
         };
 
-        // Not the settings of the other processes: they delay the optimizing compiler, and a stream begins with its heaviest work.
+        // The other processes' .NET settings delay the optimizing compiler, which would hurt a stream: its heaviest work comes first.
         var tuning = TuningVariables.For(TuningVariables.Stream, _host.Spec.Settings);
         var environment = new Dictionary<string, string>(settings.ToVariables().Concat(tuning))
         {

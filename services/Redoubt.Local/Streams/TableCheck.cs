@@ -5,7 +5,7 @@ using Redoubt.Control.Values;
 namespace Redoubt.Local.Streams;
 
 /// <summary>
-/// Refuses, before anything has changed, the tables at which a stream would stop at once. The stream has the last word: it checks
+/// Refuses, before anything has changed, the tables at which a stream would stop at once. The stream's own check is final: it checks
 /// its tables whenever they change, and knows further reasons.
 /// </summary>
 internal static class TableCheck
@@ -19,6 +19,7 @@ internal static class TableCheck
                 AND CASE c.relreplident WHEN 'd' THEN i.indisprimary WHEN 'i' THEN i.indisreplident END)
         """;
 
+    /// <summary>Lists the logged user tables (OID 16384 and up), outside extensions, that have no replica identity.</summary>
     private const string AllWithoutIdentity = $"""
         SELECT n.nspname::text, c.relname::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
         WHERE c.relkind = 'r' AND c.relpersistence = 'p' AND c.oid >= 16384 AND n.nspname <> 'information_schema' AND {LacksIdentity}
@@ -26,7 +27,10 @@ internal static class TableCheck
         ORDER BY 1, 2
         """;
 
-    /// <summary>The table itself, or the leaves of a partitioned one; a partitioned table without any gives a row of nulls.</summary>
+    /// <summary>
+    /// Returns a row for the table $1.$2, or for each leaf partition: schema, name, whether it is a logged user table, and whether it lacks
+    /// a replica identity. A partitioned table without partitions gives one row with a null name.
+    /// </summary>
     private const string Leaves = $"""
         SELECT n.nspname::text, c.relname::text, c.relkind = 'r' AND c.relpersistence = 'p' AND c.oid >= 16384, {LacksIdentity}
         FROM pg_class named JOIN pg_namespace home ON home.oid = named.relnamespace
@@ -38,6 +42,7 @@ internal static class TableCheck
         ORDER BY 1, 2
         """;
 
+    /// <summary>Returns whether the publication $1 contains the table $2 or one of its partitions.</summary>
     private const string IsPublished = """
         SELECT EXISTS (
             SELECT FROM pg_publication_rel r JOIN pg_publication p ON p.oid = r.prpubid

@@ -29,7 +29,7 @@ internal static class WalLevel
             }
             catch (NpgsqlException)
             {
-                // One that is starting may have read the parameters before; one that is stopped reads them when it starts.
+                // A starting replica may have read the old parameters, so it restarts too. A stopped one reads the new ones at its start.
                 below.AddRange(await replica.IsKeptAliveAsync() ? [replica] : []);
             }
         }
@@ -38,7 +38,7 @@ internal static class WalLevel
         return await IsLogicalAsync(primary, limits, cancellation) ? below : [.. below, host.Primary];
     }
 
-    /// <summary>Restarts those computes cleanly, after the parameters file has got the level and an import's limits.</summary>
+    /// <summary>Restarts the computes that lack the level or an import's limits. The parameters file must have them already.</summary>
     /// <exception cref="CliException">The primary does not come back with it.</exception>
     public static async Task RaiseAsync(
         ClusterHost host, string database, CancellationToken cancellation, IEnumerable<string>? limits = null)
@@ -67,7 +67,7 @@ internal static class WalLevel
         return await show.ExecuteScalarAsync(cancellation) is true;
     }
 
-    /// <summary>Also returns when it will not be ready: a stream needs no replica, and a session with the primary says why.</summary>
+    /// <summary>Waits until a compute is ready or has failed. A replica's failure is harmless; the primary's shows at login.</summary>
     private static async Task AwaitReadyAsync(ClusterHost host, ManagedProcess compute, TimeSpan timeout, CancellationToken cancellation)
     {
         var clock = Stopwatch.StartNew();

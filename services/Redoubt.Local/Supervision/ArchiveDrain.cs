@@ -41,7 +41,7 @@ internal static class ArchiveDrain
             Require(host.Spec, await ArchiveBacklog.AwaitAsync(() => host.Kept.BacklogAsync(volume.Volume), stop));
         }
 
-        // No session is ended for a refusal that is certain.
+        // If archiving is stalled already, the request is refused before any session is ended.
         Require(host.Spec, await ArchiveBacklog.AwaitAsync(FailingAsync, stop));
         using var turn = await host.Changing.EnterAsync(stop);
         var writers = host.Branches.Computes.All.Select(branch => branch.Process).Append(host.Primary).OfType<ManagedProcess>()
@@ -75,7 +75,7 @@ internal static class ArchiveDrain
         }
     }
 
-    /// <summary>Storage would write a new archive into an empty mount point, where the disk hides it afterwards.</summary>
+    /// <summary>Throws if a folder archive is missing. Storage would write a new one into the mount point, hidden after a mount.</summary>
     private static async Task RequireMountedAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
     {
         using var store = ObjectStores.Open(spec.Archive!);
@@ -116,7 +116,7 @@ internal static class ArchiveDrain
         }
     }
 
-    /// <summary>A primary that was killed has told no copy where its commits end. A snapshot settles that.</summary>
+    /// <summary>Finds where the commits end, by taking and dropping a snapshot. A killed primary has not told the copies.</summary>
     private static async Task<Lsn?> FindEndAsync(StorageClient client, string volume, CancellationToken cancellation)
     {
         try

@@ -33,7 +33,7 @@ internal static class ClusterStop
                 + $"or destroy {other} first; --force destroys {spec.Name} anyway.");
         }
 
-        // A running cluster has passed this check, and may be making a volume now.
+        // A running cluster is not checked: it passed this check at its start, and may be creating a volume right now.
         if (spec is not null && !force && !LockFile.IsHeld(paths.Lock))
         {
             new FolderOwnership(paths, spec).RequireNewest();
@@ -49,6 +49,7 @@ internal static class ClusterStop
         var status = await ControlClient.TryStatusAsync(paths, cancellation);
         await ImportAtStop.WarnAsync(destroy ? null : status);
         string? archive = spec?.Archive ?? (status is null ? spec?.FormerArchive : null);
+        // A cluster with a database and an archive is deleted only after all its WAL is archived, unless that is forced.
         bool mustDrain = !force && spec is not null && archive is not null
             && (spec.Kept is not null || HasDatabase(paths.For(spec), spec));
         if (mustDrain && ArchiveDisk.Unmounted(spec! with { Archive = archive }) is { } mountPoint)
@@ -157,7 +158,7 @@ internal static class ClusterStop
         }
     }
 
-    /// <summary>Releases without the marker had no membership record either.</summary>
+    /// <summary>Whether the volume has had a database. Old releases wrote neither marker nor membership, so their data decides.</summary>
     private static bool HasDatabase(ClusterPaths volume, ClusterSpec spec) => File.Exists(volume.VolumeMarker)
         || (spec.RestoredFrom is null && !File.Exists(volume.Membership)
             && Directory.Exists(Path.Combine(volume.DataOf("storage-0"), "group-0")));

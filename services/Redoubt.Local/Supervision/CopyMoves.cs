@@ -57,7 +57,7 @@ internal sealed class CopyMoves(SupervisedCluster host)
     /// <returns>What was done; null: all are in their places.</returns>
     public async Task<string?> MoveOneAsync()
     {
-        // A replacement that a kill has interrupted ends first, and earlier volumes may still have to follow it.
+        // First an interrupted replacement must end, and the kept volumes must have followed it to the new disk.
         if (!host.Upgrades.IsUnderWay && await host.Replacing.WaitAsync(SettleTimeout, host.Stopping))
         {
             try
@@ -79,7 +79,7 @@ internal sealed class CopyMoves(SupervisedCluster host)
     }
 
     /// <summary>Starts a new process for a copy, which takes over once it has copied everything. The old one serves meanwhile.</summary>
-    /// <param name="node">Of its pool; null: the one with the most free space.</param>
+    /// <param name="node">The target node in the cluster's pool; null means the node with the most free space.</param>
     /// <exception cref="CliException">There is no such process, another is being replaced, or the new one fails.</exception>
     public async Task<string> ReplaceAsync(string target, string? node = null)
     {
@@ -108,7 +108,7 @@ internal sealed class CopyMoves(SupervisedCluster host)
         {
             if (host.Processes.Successor is { } failed)
             {
-                // It stops first, because the issuer takes the disk of a process that it does not know for lost.
+                // The successor stops before it is forgotten, because the issuer takes the disk of an unknown process for lost.
                 await failed.StopAsync(ClusterHost.StorageStopTimeout);
                 host.ChangeProcesses(now => now with { Successor = null });
             }
@@ -157,14 +157,17 @@ internal sealed class CopyMoves(SupervisedCluster host)
     }
 
     /// <summary>
-    /// An interrupted move cannot go back to a lost node, so a new one has to end it. That deletes the earlier successor, which may have
-    /// acknowledged commits: a write quorum of the other copies must have them.
+    /// Whether an interrupted move needs a new move, because it cannot return to its lost node. The new move deletes the earlier successor,
+    /// which may have acknowledged commits, so a write quorum of the other copies must be complete.
     /// </summary>
     private async Task<bool> NeedsNewMoveAsync(ManagedProcess holder) =>
         holder is { Is.Claim: not null, Failure: not null } && ClusterPlacement.Misplaced(host.Spec).Contains(IndexOf(holder))
         && await HasQuorumAsync(copy => copy.Answers && copy.Segments.All(segment => segment.State == SegmentStates.Complete));
 
-    /// <summary>Files there are left from an interrupted move, or they are the real copy and <c>cluster.json</c> is outdated.</summary>
+    /// <summary>
+    /// Refuses to reuse a non-empty next disk unless a write quorum serves without it. Its files are either left from an interrupted move,
+    /// or they are the real copy and <c>cluster.json</c> is outdated.
+    /// </summary>
     private async Task RequireNextDiskIsSpareAsync(ManagedProcess old)
     {
         string folder = host.Paths.For(host.Spec).DataOf(NextDisk(old));
@@ -216,7 +219,7 @@ internal sealed class CopyMoves(SupervisedCluster host)
             now with { Storage = [.. now.Storage.Select(each => each == old ? successor : each)], Successor = null });
         StorageSuccessor.Announce(successor, host.Processes.All);
 
-        // A sleeping agent learns the new address from the copies that it knows. Moves in quick succession could leave it none.
+        // A sleeping agent learns new addresses from the copies that it knows. Quick moves could replace them all, so it is woken.
         bool wakes = Environment.TickCount64 < _addressKnownAtMs;
         _addressKnownAtMs = Environment.TickCount64 + SleepingPollMs;
         await (wakes ? host.WakeAsync() : Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -27,7 +27,7 @@ internal sealed class Drills(SupervisedCluster host)
             return await BreakArchiveAsync(target);
         }
 
-        // Only the primary can be cut off, whichever process that is by now.
+        // Of the computes only the primary can be cut off, so "compute" means the primary, even after a failover.
         var targets = Find(kind is "partition" or "heal" && target == "compute" ? ProcessRoles.Primary : target);
         string names = string.Join(", ", targets.Select(process => process.Is.Name));
         foreach (var copy in targets.Where(each => each.Is.Role == ProcessRoles.Storage && kind is "kill" or "stop" or "start" or "wipe"))
@@ -54,7 +54,7 @@ internal sealed class Drills(SupervisedCluster host)
                 throw CliException.Usage(
                     $"drill {kind} takes primary, storage or a zone", $"./redoubt drill stop {target} takes a {targets[0].Is.Role} away.");
             case "partition" or "heal":
-                // Storage has the switch, so the primary is cut off when no copy hears it.
+                // The fault is injected in storage, so cutting off the primary means partitioning every copy.
                 var copies = targets is [{ Is.Role: ProcessRoles.Primary }] ? host.Storage : targets;
                 await Task.WhenAll(copies.Where(copy => copy.Pid is not null).Select(copy => PostAsync(copy, kind)));
                 host.Volume.Issuer.Resume();

@@ -16,11 +16,11 @@ internal sealed class Failover(SupervisedCluster host, ReplicaSet replicas)
     /// <summary>A replica that does not report its lag within this time is not waited for.</summary>
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>The clients log in to the new primary before the old one's start as a replica competes for this machine's CPUs.</summary>
+    /// <summary>Delays the old primary's restart as a replica, so that it does not compete for CPU with the clients' logins.</summary>
     private static readonly TimeSpan RejoinPause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Makes a replica the primary, and the primary a replica. Without replicas a failover restarts the primary.</summary>
-    /// <param name="to">Null: the replica with the least lag.</param>
+    /// <param name="to">The replica to promote; null means the one with the least lag.</param>
     /// <param name="isPlanned">The primary shuts down cleanly; otherwise it is killed.</param>
     /// <exception cref="CliException">No replica can take over, and the primary stays; or the new one is not ready in time.</exception>
     public Task<string> RunAsync(string? to, bool isPlanned) => host.WhileChangingAsync(async () =>
@@ -41,7 +41,7 @@ internal sealed class Failover(SupervisedCluster host, ReplicaSet replicas)
             await host.WakeAsync();
         }
 
-        // A primary goes on with its cache while a shard has no holder. Its successor could not start, with a write quorum either.
+        // While a shard has no holder, the primary keeps serving from its cache, but a successor could not start, even with a quorum.
         if (spec.PageCopies < spec.Copies && await ReportAsync(old) is { State: ProcessStates.Ready }
             && await host.Status.InventoryAsync(host.Storage, spec.WriteQuorum) is { Root.Holders: 0 })
         {
@@ -97,7 +97,7 @@ internal sealed class Failover(SupervisedCluster host, ReplicaSet replicas)
 
     private static string Seconds(Stopwatch clock) => string.Create(null, $"{clock.Elapsed.TotalSeconds:0.00} s");
 
-    /// <summary>A process with another one's role and port.</summary>
+    /// <summary>A process's definition, with the role and the port of another process.</summary>
     private static ManagedProcess.Definition InRole(ManagedProcess.Definition process, ManagedProcess.Definition other) => process with
     {
         Role = other.Role,

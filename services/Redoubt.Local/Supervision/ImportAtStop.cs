@@ -20,7 +20,7 @@ internal static class ImportAtStop
     }
 
     /// <summary>Cancels the import before the cluster is destroyed. A stopped cluster is started for that.</summary>
-    /// <param name="spec">Null: it cannot be read.</param>
+    /// <param name="spec">Null if the cluster's spec cannot be read.</param>
     /// <returns>False, after a warning, when something may be left on the other server.</returns>
     public static async Task<bool> CancelAsync(ClusterPaths paths, ClusterSpec? spec, CancellationToken cancellation)
     {
@@ -41,7 +41,7 @@ internal static class ImportAtStop
                 return Warn(await client.CancelAsync(cancellation));
             }
 
-            // Before the start, or a cutover that was asked for would go on.
+            // The order is changed before the cluster starts. Otherwise a cutover that was requested earlier would go ahead.
             folder.Save(order with { Goal = ImportGoal.Cancel, Request = ImportClient.NewId() }, folder.Uri, status);
             spec = spec ?? throw new CliException($"{paths.Spec} cannot be read.");
             return Warn(await BriefRun.RunAsync(spec, paths, () => client.CancelAsync(cancellation), cancellation));
@@ -52,7 +52,7 @@ internal static class ImportAtStop
             return false;
         }
 
-        // One of them says how to unlock the old server after a cutover.
+        // After a cutover, one of these warnings says how to unlock the old server.
         static bool Warn(ImportStatus cancelled)
         {
             cancelled.WarningLines().ToList().ForEach(Console.Error.WriteLine);

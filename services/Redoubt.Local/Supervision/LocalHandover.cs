@@ -19,7 +19,7 @@ internal sealed class LocalHandover(
     private const int PrepareSignal = 23; // SIGURG
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60), PollInterval = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>No client waits for this poll, and each takes CPU time from the promotion.</summary>
+    /// <summary>Polling during a promotion is slow: no client waits for it, and each poll takes CPU time from the promotion.</summary>
     private static readonly TimeSpan PromotionPoll = TimeSpan.FromMilliseconds(50);
     private readonly ManagedProcess _successor = next ?? old;
     private readonly Stopwatch _clock = Stopwatch.StartNew();
@@ -61,7 +61,7 @@ internal sealed class LocalHandover(
                 _isRecorded = true;
                 break;
             case Handover.Step.Record:
-                // Its port is needed later; should it live on, a new epoch fences it.
+                // A failed primary is killed in the background, to free its port. Should it survive, the new epoch fences it.
                 Ended = _state != Handover.Primary.Failed ? Ended
                     : Task.Run(() => old.KillAsync(stay: true, wipe: false), CancellationToken.None);
                 record!();

@@ -29,7 +29,7 @@ internal static class Prerequisites
 
         try
         {
-            // Closed at every start: its user or an earlier release may have made it.
+            // Permissions are restricted at every start, because the user or an earlier release may have created the folder.
             PrivateFiles.Close(UserFolders.CreatePrivate(paths.Folder), OsAccount.ForPostgres());
             Directory.CreateDirectory(paths.Logs);
             CloseArchive(spec);
@@ -63,7 +63,7 @@ internal static class Prerequisites
         return bin;
     }
 
-    /// <summary>Only what is Redoubt's in it: the archive's own folder may hold other things, and other users' volumes.</summary>
+    /// <summary>Restricts the permissions of this user's volumes in a folder archive. The folder may hold other things too.</summary>
     private static void CloseArchive(ClusterSpec spec)
     {
         using var store = spec.Archive is null ? null : ObjectStores.Open(spec.Archive);

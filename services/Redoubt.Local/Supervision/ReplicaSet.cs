@@ -32,7 +32,7 @@ internal sealed class ReplicaSet(ClusterHost host)
 
     /// <summary>Adds a replica, and waits until it answers.</summary>
     /// <param name="asOf">The LSN or time of a point-in-time replica; null: it follows the primary.</param>
-    /// <param name="name">Null: the next free one.</param>
+    /// <param name="name">The replica's name; null means the next free one.</param>
     /// <exception cref="CliException">It cannot show that point, and is removed; or it does not answer in time, and stays.</exception>
     public async Task<string> AddAsync(string? asOf = null, string? name = null)
     {
@@ -125,7 +125,7 @@ internal sealed class ReplicaSet(ClusterHost host)
         return $"removed {name}";
     }
 
-    /// <returns>Null: it is not known.</returns>
+    /// <returns>The number of busy sessions; null if it cannot be determined.</returns>
     private async Task<long?> CountBusySessionsAsync(ManagedProcess replica, CancellationToken cancellation)
     {
         try

@@ -22,10 +22,11 @@ internal static partial class CommandName
         }
     }
 
-    /// <summary>Replaces it only before the name of a command: a user's path that looks the same stays as it is.</summary>
+    /// <summary>Replaces <c>./redoubt</c> only before a command's name, so that a user's path of the same spelling stays.</summary>
     internal static string AsInstalled(string text) => !text.Contains("./redoubt ", StringComparison.Ordinal) ? text
         : Launcher().Replace(text, found => Commands.Value.Contains(found.Groups["command"].Value) ? "redoubt " : found.Value);
 
+    // Matches "./redoubt " at the start, or after white space or "(", and captures the next word.
     [GeneratedRegex(@"(?<![^\s(])\./redoubt (?=(?<command>[a-z-]+))")]
     private static partial Regex Launcher();
 

@@ -1,8 +1,8 @@
 namespace Redoubt.Local.Toolchain.Postgres;
 
 /// <summary>
-/// The place of one downloaded build. Each attempt gets a folder of its own, which never moves, because a conda environment has its path
-/// compiled in. A link names the attempt that was completed.
+/// Installs one downloaded PostgreSQL build. Each attempt gets its own folder, which is never moved, because a conda environment has its
+/// path compiled in. A symbolic link points to the attempt that succeeded.
 /// </summary>
 /// <param name="parent">Holds the attempts, the link and a lock file.</param>
 internal sealed class InstallFolder(string parent, string name)
