@@ -43,6 +43,7 @@ internal sealed class LocalCall : Call
         }
 
         string? there = paths.TryLoad()?.Name;
+
         // If the spec is unreadable, a destructive command requires the folder to bear the cluster's name.
         bool mayBeOther = there is null && destructive && Path.GetFileName(paths.Folder) != wanted;
         if (there == wanted || (there is null && !mayBeOther))

@@ -23,7 +23,7 @@ internal static class UriCommand
     public static Option<int?> Replica() =>
         new("--replica") { Description = "Use a replica instead of the primary. 0 is replica-0, or else the first in the list." };
 
-    /// <summary>The URI of the application's database if the cluster has one, on the gateway, the primary, a replica or a branch.</summary>
+    /// <summary>The URI of the gateway, the primary, a replica or a branch. It names the application's database if there is one.</summary>
     /// <exception cref="CliException">The cluster does not run, or has no such replica or branch.</exception>
     public static async Task<string> FindAsync(
         ClusterPaths paths, int? replica, string? branch, string? user, CancellationToken cancellation)

@@ -83,6 +83,7 @@ internal static class CompletionCommand
             where option.Arity.MinimumNumberOfValues > 0
             let patterns = option.Names().Select(name => Quote($"{node.At} {name}"))
             select $"    {string.Join('|', patterns)}) {ValuesOf(option)}; return ;;";
+
         // In the script, $at is the subcommand typed so far, such as " branch create", and $last is the previous word.
         return $$"""
             _redoubt_clusters() {

@@ -103,6 +103,7 @@ internal sealed class LocalImportVerbs : ImportVerbs<LocalCall>
     {
         var paths = call.Paths(destructive: true);
         var status = await ImportProgress.ShowAsync(paths, client => client.CutOverAsync(order, call.Cancellation));
+
         // The URI is shown if this cluster takes the writes: after an import's cutover, or while an export is not cut over.
         bool showsUri = !call.IsJson && status.IsCutOver != status.IsExport;
         string? uri = showsUri ? ClusterStart.WriteUris(await ControlClient.StatusAsync(paths, call.Cancellation))[0] : null;

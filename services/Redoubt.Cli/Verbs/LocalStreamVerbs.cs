@@ -110,6 +110,7 @@ internal sealed class LocalStreamVerbs : StreamVerbs<LocalCall>
         var truncates = SkipTruncates();
         var viaRoot = ViaRoot();
         Option[] options = [tables, all, truncates, viaRoot, brokers, .. kafka.All];
+
         // An update keeps the value of an omitted option, so the defaults are cut from the help texts.
         foreach (var option in options)
         {

@@ -71,6 +71,7 @@ internal sealed class TestRestore(Func<Task<Supervisor>> create) : IPlatform<Res
         var segments = status.Processes.SelectMany(process => process.Segments ?? []).ToList();
         var copying = segments.Select(segment => segment.Hydrating).OfType<HydrationReport>().ToList();
         long pages = copying.Sum(report => report.Pages);
+
         // _unchanged measures the time since the last progress, in seeding or in copied pages.
         if (_seeding.HasAdvanced(status) || pages > _mostPages || !_unchanged.IsRunning)
         {

@@ -167,6 +167,7 @@ internal sealed class BranchCatalog(BranchHost host)
         _all = all;
         _isInDoubt = false;
         _undecided = undecided;
+
         // A record that storage does not list is deleted if its branch has expired, and otherwise set aside once it is old.
         foreach (string volume in recorded.Except(all.Concat(reply.Undecided).Select(branch => branch.Volume)))
         {

@@ -8,6 +8,7 @@ internal sealed partial class ExitRecord
 {
     /// <summary>A process counts as unable to start after this many exits with the same status, without being ready in between.</summary>
     private const int CrashLoopExits = 3;
+
     /// <summary>A process killed by signal N has the exit status 128 + N. Signal 6 is SIGABRT.</summary>
     private const int Signalled = 128;
     private const int Abort = 6;

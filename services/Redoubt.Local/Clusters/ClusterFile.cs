@@ -72,6 +72,7 @@ internal static class ClusterFile
             .With("databases", declared["databases"])
             .With("settings", old["settings"])
             .With("compute.prefetchMemory", (int?)old["prefetchMb"] is { } mebibytes ? $"{mebibytes}Mi" : null);
+
         // A setting that no manifest has declared came from a command-line option, and is stored as such.
         void Set(string path, JsonNode? value, JsonNode? isDeclared) =>
             stored = (bool?)isDeclared == true || value is null ? stored.With(path, value) : stored.WithOption(path, value);

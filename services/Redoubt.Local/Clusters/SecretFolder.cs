@@ -20,9 +20,7 @@ internal sealed class SecretFolder(ClusterPaths paths)
     /// <summary>Folder with a file for each role.</summary>
     public string RolePasswords => Path.Combine(Root, "roles");
 
-    /// <summary>
-    /// Folder with the user's <c>tls.crt</c>, <c>tls.key</c> or <c>ca.crt</c>, used for clients in place of the defaults.
-    /// </summary>
+    /// <summary>Folder with the user's <c>tls.crt</c>, <c>tls.key</c> or <c>ca.crt</c>, which replace the defaults for clients.</summary>
     public string ServerTls => Path.Combine(Root, "server");
 
     /// <summary>The file's text; null if it is missing.</summary>
@@ -50,6 +48,7 @@ internal sealed class SecretFolder(ClusterPaths paths)
         _ = Directory.CreateDirectory(Root, PrivateFiles.OwnerOnly);
         string folder = Directory.CreateDirectory(Path.GetDirectoryName(file)!, PrivateFiles.OwnerOnly).FullName;
         WholeFile.Replace(file, text, isDurable: text.Length > 0);
+
         // Each folder up to the cluster's may be new, so all of them are synced.
         for (; text.Length > 0 && folder.Length >= paths.Folder.Length; folder = Path.GetDirectoryName(folder)!)
         {

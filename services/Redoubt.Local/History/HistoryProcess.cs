@@ -42,7 +42,7 @@ internal static class HistoryProcess
         return new HistoryLaunch(primary.Program, ClusterDefinition.Merge(own, live.ToVariables()));
     }
 
-    /// <summary>Runs one command at a time, and returns its exit status. Without streams, the output goes to the console.</summary>
+    /// <summary>Returns the exit status. A process may run only one command at a time. Without streams it writes to the console.</summary>
     public static async Task<int> RunAsync(
         ClusterPaths paths, HistoryRequest request, (Stream Output, Stream Notes)? into, CancellationToken cancellation)
     {

@@ -29,7 +29,7 @@ internal static class StorageSuccessor
         };
     }
 
-    /// <summary>Gives processes the successor's address, from their next start on.</summary>
+    /// <summary>Puts the successor's address into the processes' definitions. It takes effect at their next start.</summary>
     public static void Announce(ManagedProcess successor, IEnumerable<ManagedProcess> processes)
     {
         string segments = successor.Is.Environment[Variables.Segments];

@@ -64,6 +64,7 @@ internal static class ManifestFile
         bytes = bytes.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes;
         char[] text = new char[bytes.Length];
         _ = Utf8.ToUtf16(bytes, text, out int valid, out int length, replaceInvalidSequences: false);
+
         // A NUL byte counts as invalid too.
         valid = bytes[..valid].IndexOf((byte)0) is >= 0 and var zero ? zero : valid;
         return valid == bytes.Length ? new string(text, 0, length)

@@ -15,9 +15,7 @@ namespace Redoubt.Local.Pools;
 internal sealed class PooledCopy(ManagedProcess.Definition definition, Spawner spawner, LogFile log)
     : ManagedProcess(definition, spawner, log)
 {
-    /// <summary>
-    /// How often the order's files are checked for changes. It is fast at a start: an upgrade waits for the restore file.
-    /// </summary>
+    /// <summary>How often the order's files are checked for changes. At a start, an upgrade waits for the restore file.</summary>
     private static readonly TimeSpan StartingPoll = TimeSpan.FromMilliseconds(50), OpenPoll = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(300);
 

@@ -51,10 +51,10 @@ internal sealed record StreamChange
         {
             stream = stream with { Kafka = ApplyTo(kafka, secrets) };
         }
-        // With the general options cleared, anything that remains is an option for Kafka.
         else if (this with { Tables = null, SkipTruncates = null, PublishViaPartitionRoot = null, SnapshotRequests = null }
             != new StreamChange())
         {
+            // The change still sets something with the general options cleared, so it has an option for Kafka.
             throw CliException.Usage(
                 $"Stream {stream.Name} writes to a folder", "leave out the options for brokers, topics, size, TLS and SASL.");
         }

@@ -49,6 +49,7 @@ internal static class ClusterStop
         var status = await ControlClient.TryStatusAsync(paths, cancellation);
         await ImportAtStop.WarnAsync(destroy ? null : status);
         string? archive = spec?.Archive ?? (status is null ? spec?.FormerArchive : null);
+
         // A cluster with a database and an archive is deleted only after all its WAL is archived, unless that is forced.
         bool mustDrain = !force && spec is not null && archive is not null
             && (spec.Kept is not null || HasDatabase(paths.For(spec), spec));

@@ -36,6 +36,7 @@ internal static class RollbackProof
             var lease = new ControlRequest.KeptStatus(old.Volume, Force: true);
             var status = (await ControlClient.AskAsync(paths, lease, cancellation)).Status!;
             using var client = LocalStorage.Open(() => status.Processes.Select(p => (p.Name, p.Endpoint!)), paths.Identity(old));
+
             // The kept volume's storage runs only while it is asked for, so the request is repeated during the read.
             var reading = ReadAsync(client);
             while (await Task.WhenAny(reading, Task.Delay(RenewInterval, cancellation)) != reading)

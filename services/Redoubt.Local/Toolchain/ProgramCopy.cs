@@ -3,8 +3,8 @@ using Redoubt.Processes;
 namespace Redoubt.Local.Toolchain;
 
 /// <summary>
-/// A copy of an installation that stays as it is while any process has it open. Clusters run from it, so they restart their processes
-/// after the installation was upgraded or removed, and PostgreSQL's user can read pgshim wherever the installation is.
+/// A copy of an installation, which is kept while any process has it open. Clusters run from it, so they can restart their processes after
+/// the installation was upgraded or removed, and PostgreSQL's user can read pgshim wherever the installation is.
 /// </summary>
 internal sealed class ProgramCopy : IDisposable
 {
@@ -12,7 +12,7 @@ internal sealed class ProgramCopy : IDisposable
     private const UnixFileMode Readable = (UnixFileMode)0b110_100_100, Executable = (UnixFileMode)0b111_101_101;
     private static readonly TimeSpan LockTimeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>A NuGet package has no file modes.</summary>
+    /// <summary>The files that get the execute bit. They are listed because a NuGet package has no file modes.</summary>
     private static readonly string[] Executables =
         ["Redoubt.Storage", "Redoubt.Compute", "Redoubt.Gateway", "Redoubt.Stream", "dotnet", "createdump"];
 
@@ -63,7 +63,7 @@ internal sealed class ProgramCopy : IDisposable
 
     public void Dispose() => _lock.Dispose();
 
-    /// <summary>Waits while another process deletes the copy. Lock files are never deleted, so that all lock the same one.</summary>
+    /// <summary>Takes the shared lock, waiting out a deletion. Lock files are never deleted, so everyone locks the same file.</summary>
     private static FileStream Share(string lockFile)
     {
         for (var end = DateTime.UtcNow + LockTimeout; ; Thread.Sleep(50))
@@ -117,7 +117,7 @@ internal sealed class ProgramCopy : IDisposable
             from.CopyTo(file, 1 << 20);
             File.SetUnixFileMode(file.SafeFileHandle, Executables.Contains(entry.Name) ? Executable : Readable);
 
-            // After a power failure the rename must not be there without the contents.
+            // The contents are synced before the folder's rename, so a power failure cannot leave an incomplete copy under its name.
             file.Flush();
             NativeIo.Sync(file.SafeFileHandle);
         }
@@ -141,7 +141,7 @@ internal sealed class ProgramCopy : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // A cluster runs from it, or it is another user's.
+            // A cluster runs from this copy, or it belongs to another user.
         }
     }
 

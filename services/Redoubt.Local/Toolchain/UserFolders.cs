@@ -83,10 +83,10 @@ internal static class UserFolders
         return CreateInside(folder);
     }
 
-    /// <summary>The same inside a cluster's folder, where missing parents are closed too.</summary>
+    /// <summary>Makes a private folder inside a cluster's folder. Missing parents are made private too.</summary>
     public static string CreateInside(string folder) => PrivateFiles.CreateFolder(folder, OsAccount.ForPostgres());
 
-    /// <summary>The specification says to ignore an empty or relative value.</summary>
+    /// <summary>Redoubt's folder under an XDG variable, or else under HOME. An empty or relative value is ignored, as XDG says.</summary>
     private static string? Find(Func<string, string?> variable, string name, string belowHome) =>
         variable(name) is ['/', ..] named ? Path.GetFullPath(Path.Combine(named, "redoubt"))
         : variable("HOME") is ['/', ..] home ? Path.GetFullPath(Path.Combine(home, belowHome, "redoubt"))

@@ -31,7 +31,7 @@ internal static class DeclaredDatabase
         }
         catch (NpgsqlException e)
         {
-            // The manifest's own rules may reject this login.
+            // Only a missing database is reported. Other errors may come from the manifest's own pg_hba.conf rules.
             return name is not null && e.SqlState == PostgresErrorCodes.InvalidCatalogName
                 ? $"Missing: The database '{name}' does not exist; create it by SQL, or bring it back with ./redoubt recover database."
                 : null;

@@ -11,9 +11,9 @@ namespace Redoubt.Local.Up;
 /// <summary>Adds and removes a running cluster's <c>at-NAME</c> replicas, so that they match <c>spec.pointInTimeReplicas</c>.</summary>
 internal static class DeclaredReplicas
 {
-    /// <summary>A point that cannot be shown is reported on stderr. As on Kubernetes, it stops neither the cluster nor the rest.</summary>
-    /// <param name="manifest">Null: nothing changes.</param>
-    /// <returns>The status afterwards, and whether every point is shown.</returns>
+    /// <summary>A replica that cannot start at its point is reported on stderr. As on Kubernetes, the others are still applied.</summary>
+    /// <param name="manifest">If null, no replica is added or removed.</param>
+    /// <returns>The status afterwards, and whether every declared replica runs.</returns>
     public static async Task<(ClusterStatus Status, bool IsComplete)> ApplyAsync(
         Manifest? manifest, ClusterStatus status, ClusterPaths paths, CancellationToken cancellation)
     {

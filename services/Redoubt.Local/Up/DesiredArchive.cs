@@ -54,7 +54,7 @@ internal static class DesiredArchive
                 + "name the key's file with --archive-key, or use --archive none");
         }
 
-        // Only a manifest that has brought the key can take it away.
+        // Encryption must not end by accident: a manifest may drop the key only if that key came from a manifest's Secret.
         bool dropsItsKey = store is not null && spec.ArchiveKey?.Contains($"/{SecretFolder.Name}/", StringComparison.Ordinal) == true;
         if (key is null && (manifest?.Spec.ObjectStore?.EncryptionSecretName is not null
             || (spec is { Archive: not null, ArchiveKey: not null } && !dropsItsKey)))
@@ -67,7 +67,7 @@ internal static class DesiredArchive
         return spec with { Archive = url, ArchiveKey = key };
     }
 
-    /// <summary>A store's URL without how it is reached.</summary>
+    /// <summary>A store's URL without its query, which holds only connection settings such as the endpoint and credentials.</summary>
     public static string PlaceOf(string url) => (url.Split(':')[0] is "s3" or "azure" ? url.Split('?')[0] : url).TrimEnd('/');
 
     private static bool IsSameKey(string? before, string? now, ObjectSeal? unsaved)
@@ -78,7 +78,8 @@ internal static class DesiredArchive
         }
         catch (Exception e) when (e is FormatException or IOException or UnauthorizedAccessException)
         {
-            // The old file may have been moved; a new one that is no key is refused with the spec. A Secret's file is named after its key.
+            // An unreadable key file passes: the old one may have been moved, and a bad new one is refused when the spec is validated. A
+            // Secret's key file is named after the key, so there the file names are compared.
             return unsaved is null || Path.GetFileName(before) == Path.GetFileName(now);
         }
     }

@@ -39,6 +39,7 @@ internal static class DesiredPeer
         return spec with { Peer = new LocalPeerSpec(url, key) };
     }
 
+    /// <summary>The key file last used for that archive, as a peer's or a followed one; else the key of the cluster's own.</summary>
     private static string? KnownKey(ClusterSpec spec, string place) => spec switch
     {
         { Peer: { } peer } when DesiredArchive.PlaceOf(peer.Url) == place => peer.KeyFile,

@@ -48,7 +48,7 @@ internal static class DesiredPool
                 $"{spec.Name} has {pages >> 20} MiB of pages", "give it a --storage-size of half as much again, or more.");
         }
 
-        // A cluster that turns back in the middle of a move may have to give up a node before it can take it again.
+        // The trial placement is skipped for a cluster that turns back in mid-move: it may have to leave a node before it can retake it.
         if (spec.StoragePool != before.StoragePool && spec.Placements?.Values.Any(disk => disk.Pool == spec.StoragePool) != true)
         {
             _ = await ClusterPlacement.ChooseAsync(spec, ClusterPlacement.Misplaced(spec), cancellation);

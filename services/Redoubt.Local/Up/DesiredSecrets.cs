@@ -29,7 +29,7 @@ internal sealed class DesiredSecrets : IDisposable
     private bool _isSaved;
     private bool _makesFolder;
 
-    /// <param name="request">With a manifest. A key that an option names counts before the Secret's.</param>
+    /// <param name="request">Must have a manifest. A key that an option names takes precedence over the Secret's.</param>
     /// <param name="existing">Null: the cluster is new.</param>
     /// <param name="isSourceNamed">An option names the source in place of <c>spec.bootstrap</c>.</param>
     /// <exception cref="CliException">A Secret lacks a key, or has a value that cannot be used.</exception>
@@ -52,7 +52,7 @@ internal sealed class DesiredSecrets : IDisposable
             Peer = Reach("spec.peer.objectStore", peer, peer.Locator(null), request.PeerKey is null);
         }
 
-        // A cluster goes on reading its source with the URL that it was made with.
+        // An existing cluster keeps reading its restore source by the URL that it was created with.
         string? reads = existing?.Origin.Store?.Url;
         if (!isSourceNamed && spec.Bootstrap.Restore?.ObjectStore is { } source && (existing is null || reads is not null))
         {
@@ -85,7 +85,7 @@ internal sealed class DesiredSecrets : IDisposable
     public static bool HasOwnKey(Manifest manifest) =>
         manifest.Spec.ObjectStore?.EncryptionSecretName is { } name && ManifestSecret.Find(manifest, name) is not null;
 
-    /// <summary>Where the cluster will differ from what the Secrets' author may expect.</summary>
+    /// <summary>Notices about the Secrets that are missing or not applied.</summary>
     public IEnumerable<string> Notices(ClusterSpec spec)
     {
         string[] unused = [.. _manifest.Secrets.Except(_used).Select(secret => $"Secret {ManifestNode.Show(secret.Name)}")];
@@ -137,7 +137,10 @@ internal sealed class DesiredSecrets : IDisposable
         return secret;
     }
 
-    /// <summary>The folder with the keys of the Secret that a field names; null: it names none, or the cluster never got it.</summary>
+    /// <summary>
+    /// Stages the keys of the Secret that a field names for <see cref="Save"/>, and returns their folder. Returns null if the field names
+    /// no Secret, or the Secret is neither in the file nor stored from an earlier one.
+    /// </summary>
     private string? Take(string path, string? name, string otherwise, string[] required, string? optional, Action<ManifestSecret> check)
     {
         if (name is null)
@@ -168,6 +171,7 @@ internal sealed class DesiredSecrets : IDisposable
 
     private string Value(ManifestSecret secret, string key) => Value(_folder.Of(secret.Name), key) ?? "";
 
+    /// <summary>Stages a store's credentials, CA and encryption key, and adds the paths of the first two to its URL.</summary>
     private Store Reach(string path, ObjectStoreSpec store, string url, bool takesKey)
     {
         Add("credentials", store.IsAzure()
@@ -183,7 +187,7 @@ internal sealed class DesiredSecrets : IDisposable
             return new Store(url, null, null);
         }
 
-        // Named after its contents: storage that restarts must find the key of the archive that it was started with.
+        // The key file is named after its contents, so storage that restarts still finds the key that it was started with.
         string key = secret.Required("key").TrimStart('\uFEFF');
         var seal = ObjectSeal.FromText(key) ?? throw secret.Refusal("key", "is not a key of 32 bytes; make one with: openssl rand -hex 32");
         string file = Path.Combine(_folder.Of(secret.Name), $"key-{seal.NameOf("file name"u8)[..8]}");
@@ -220,7 +224,7 @@ internal sealed class DesiredSecrets : IDisposable
             }
             else
             {
-                // The key is not shown: after a comma in a flow mapping it is the rest of a password.
+                // The key is not shown, because it may be the rest of a password that an unquoted comma has split in a flow mapping.
                 _notices.Add($"A key of the Secret {roles!.Name} is not applied: "
                     + "each must name a login role of spec.roles other than the owner.");
             }

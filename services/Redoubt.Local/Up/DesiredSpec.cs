@@ -3,13 +3,13 @@ using Redoubt.Local.Clusters;
 
 namespace Redoubt.Local.Up;
 
-/// <summary>The cluster as <c>up</c> shall leave it: what is stored, then the manifest, then the options.</summary>
+/// <summary>Computes the spec that <c>up</c> is to leave: the stored one, overridden by the manifest and then the options.</summary>
 internal static class DesiredSpec
 {
     private const int MostReplicas = 15;
 
     /// <param name="existing">Null: the cluster is new.</param>
-    /// <param name="paths">Where it is, for advice.</param>
+    /// <param name="paths">The cluster's folder, used only in error messages.</param>
     /// <exception cref="CliException">A value is not possible, or cannot change.</exception>
     public static ClusterSpec Of(ClusterSpec? existing, UpRequest request, ClusterPaths? paths = null)
     {
@@ -51,7 +51,7 @@ internal static class DesiredSpec
             spec = spec with { AppUser = spec.AppUser ?? manifest!.Spec.Database.Owner };
         }
 
-        // A Secret's key has been checked, and is in no file yet.
+        // A key from a Secret is left out of the validation: it has been checked already, and its file is not written yet.
         (request.Secrets?.Archive?.KeyFile is null ? spec : spec with { ArchiveKey = null }).Validate();
         spec = DesiredPool.In(DesiredPeer.In(spec, existing, request), existing, request);
         if (spec.GatewayPort == spec.Port)

@@ -86,7 +86,7 @@ internal static class EarlierData
         }
     }
 
-    /// <summary>A running cluster takes no archive, so it is stopped again.</summary>
+    /// <summary>The command that restores the earlier volume. It ends with down, since a running cluster cannot get an archive.</summary>
     private static string RestoreCommand(ClusterSpec spec, ClusterPaths paths, string volume)
     {
         string[] url = spec.Archive!.Split('?', 2);

@@ -15,7 +15,7 @@ namespace Redoubt.Local.Up;
 /// <summary>Makes a new local cluster from what its manifest's <c>spec.bootstrap</c> names: an archive, a snapshot or nothing.</summary>
 internal static class ManifestBootstrap
 {
-    /// <summary>Lets <c>--archive-key</c> serve for an encrypted source, and only for that unless the cluster encrypts too.</summary>
+    /// <summary>Uses <c>--archive-key</c> for an encrypted source. It stays the cluster's own key only if that is needed too.</summary>
     /// <exception cref="CliException">There is a key for a source, and no source.</exception>
     public static UpRequest AssignKeys(UpRequest request) => request switch
     {
@@ -80,14 +80,14 @@ internal static class ManifestBootstrap
         return Fitted(asked with { Volume = source.VolumeId is { } id ? Guid.Parse(id) : null }, request);
     }
 
-    /// <summary>A restore whose archive must have the version and the groups that the options or the manifest name.</summary>
+    /// <summary>Adds to a restore the version and the groups that the options or the manifest require of the archive.</summary>
     public static RestoreRequest Fitted(RestoreRequest restore, UpRequest request) => restore with
     {
         Postgres = request.Postgres ?? request.Manifest!.Number("spec.postgres.version"),
         Groups = request.Groups ?? request.Manifest!.Number("spec.storage.groups"),
     };
 
-    /// <summary>A cluster that a manifest describes, with what it takes over from the cluster whose snapshot it begins with.</summary>
+    /// <summary>Completes a manifest's spec with the settings that it inherits from the snapshot's cluster.</summary>
     /// <exception cref="CliException">The manifest names another major version.</exception>
     public static ClusterSpec Inheriting(ClusterSpec spec, ClusterSpec of, UpRequest request)
     {

@@ -24,7 +24,7 @@ internal static class ManifestSpec
         "sleepAfter", "history", "monitoring.loadHistory", "objectStore", "retention", "peer",
     ];
 
-    /// <summary>Adds what counts only when the database is created.</summary>
+    /// <summary>Adds the settings that apply only when the database is created.</summary>
     public static ClusterSpec Create(ClusterSpec spec, Manifest manifest, bool isRestored)
     {
         var database = manifest.Spec.Database;
@@ -77,7 +77,7 @@ internal static class ManifestSpec
         _ => manifest.Has($"spec.{field}"),
     };
 
-    /// <summary>The agent creates <c>spec.database</c> only with the cluster. Later it is declared like any other database.</summary>
+    /// <summary>The agent creates <c>spec.database</c> only in a new cluster, so one that is added later is declared instead.</summary>
     private static ClusterSpec WithLateDatabase(ClusterSpec spec, Manifest manifest)
     {
         string name = manifest.Spec.Database.Name;
@@ -94,7 +94,7 @@ internal static class ManifestSpec
         return spec with { AppDatabase = name, AppUser = owner, Resource = stored };
     }
 
-    /// <summary>As in the custom resource, a cluster may keep the value that it has.</summary>
+    /// <summary>Refuses an unsupported <c>synchronous_standby_names</c>, unless the cluster has that value already.</summary>
     private static void RequireNoMissingStandby(ClusterSpec spec, Manifest manifest)
     {
         const string Name = SynchronousStandbys.Parameter;
@@ -129,7 +129,7 @@ internal static class ManifestSpec
             "spec.bootstrap.initdb",
             "was made with another encoding or locale");
 
-        // An older cluster.json has the default encoding too, if it was written.
+        // The default encoding is ignored, because an older cluster.json stores it if the manifest spelled it out.
         static HashSet<KeyValuePair<string, string>> WithoutDefault(IReadOnlyDictionary<string, string>? initDb) =>
             [.. initDb?.Where(setting => setting.Value != new InitDbSpec().Encoding) ?? []];
     }

@@ -10,7 +10,7 @@ internal static class RestoreWithManifest
 {
     /// <summary>The cluster as the manifest describes it, without its source. Stores its Secrets, and prints the notices.</summary>
     /// <param name="request">With a manifest.</param>
-    /// <param name="option">What names the source in place of <c>spec.bootstrap</c>; null: nothing does.</param>
+    /// <param name="option">The option that overrides <c>spec.bootstrap</c>, for the notice; null if there is none.</param>
     public static ClusterSpec Describe(UpRequest request, string? option)
     {
         var manifest = request.Manifest!;
@@ -46,7 +46,7 @@ internal static class RestoreWithManifest
 
     /// <summary>The source: <c>--from</c>, else <c>spec.bootstrap.restore</c>.</summary>
     /// <param name="request">With a manifest, after <see cref="AssignKeys"/>.</param>
-    /// <param name="target">What the options name; null: nothing.</param>
+    /// <param name="target">The recovery target that the options name, or null.</param>
     public static RestoreRequest SourceOf(UpRequest request, string? from, RecoveryTarget? target)
     {
         Manifest manifest = request.Manifest!;

@@ -89,7 +89,7 @@ internal static class RunningCluster
             await ControlClient.RunAsync(paths, new ControlRequest.AddReplica(), cancellation);
         }
 
-        // An object may have been installed or dropped since the agent's last look.
+        // Unchanged declarations are applied too: an object may have been installed or dropped since the agent last checked.
         var status = await ControlClient.StatusAsync(paths, cancellation);
         bool applies = spec.Declared != before.Declared
             || (spec.Declared is not null && status.Processes.Any(p => p is { Role: ProcessRoles.Primary, State: ProcessStates.Ready }));
@@ -139,7 +139,7 @@ internal static class RunningCluster
         return isChanged;
     }
 
-    /// <summary>The URIs that are printed next name the password file, which has the new password already.</summary>
+    /// <summary>Waits until the superuser's new password works, because the URIs that are printed next already use it.</summary>
     private static async Task WaitForPasswordAsync(ClusterPaths paths, CancellationToken cancellation)
     {
         _ = await ControlClient.AskAsync(paths, new ControlRequest.Reload(), cancellation);
@@ -230,6 +230,7 @@ internal static class RunningCluster
         }
     }
 
+    /// <summary>Waits until a compute has accepted or rejected the parameters file with that hash.</summary>
     private static async Task<ClusterStatus> WaitUntilJudgedAsync(ClusterPaths paths, string hash, CancellationToken cancellation)
     {
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(50, cancellation))

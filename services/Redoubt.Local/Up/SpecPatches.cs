@@ -25,7 +25,7 @@ internal static class SpecPatches
         Patch(request.RetentionHours, "retention", hours => hours == 0 ? null : $"{hours}h");
         Patch(request.History, "history", text => History(text, stored["history.maxSize"]));
 
-        // These two name a place with local files, which no field of a manifest can express.
+        // --archive and --peer may name local files, which no manifest field can express, so they only remove the stored field.
         stored = request.Archive is null ? stored : stored.With("objectStore", null);
         stored = request.Peer is null ? stored : stored.With("peer", null);
         spec = spec with { Resource = stored };
@@ -125,7 +125,7 @@ internal static class SpecPatches
         }
         catch (FormatException)
         {
-            // A duration's own advice would name lengths that are not possible here.
+            // The parser's own message is replaced, because it suggests durations that are out of range here.
             throw CliException.Usage($"--load-history {UserText.Quote(text)} is not possible", "write 1h to 7d, or off.");
         }
     }

@@ -4,13 +4,13 @@ using Redoubt.Local.Clusters;
 
 namespace Redoubt.Local.Up;
 
-/// <summary>Decides when the wait for a cluster's start ends: when all processes are ready, or the others have had their time.</summary>
+/// <summary>Decides when to stop waiting for a start: when the cluster is ready, or has served degraded for long enough.</summary>
 internal sealed class StartWatch
 {
-    /// <summary>Counted from the last progress of a restore.</summary>
+    /// <summary>How long a start may take until the cluster serves. Any progress of a restore restarts the count.</summary>
     public static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
 
-    /// <summary>Counted from when the primary serves, because replicas and the gateway cannot be ready before it.</summary>
+    /// <summary>How long to wait for the other processes once the primary serves. The longer limit applies while one is starting.</summary>
     private static readonly TimeSpan DegradedTimeout = TimeSpan.FromSeconds(20), StartingTimeout = TimeSpan.FromSeconds(60);
 
     private readonly SeedingWatch _restore = new();

@@ -19,7 +19,7 @@ internal sealed record UpRequest(string Name)
     /// <summary>A pool's name or folder, or <c>none</c>.</summary>
     public string? StoragePool { get; init; }
 
-    /// <summary>0: no quota.</summary>
+    /// <summary>Each copy's quota in a storage pool; 0 means no quota.</summary>
     public long? StorageSizeBytes { get; init; }
 
     public int? Replicas { get; init; }

@@ -41,7 +41,7 @@ internal sealed class KeptDeletion(SupervisedCluster host, KeptVolumes volumes, 
         : $"{name} is not deleted, because the archive may lack WAL of its volume ({why}); "
             + "repeat the command when the archive has caught up, or with --force to give that WAL up.");
 
-    /// <summary>False: only the record goes, and what storage has of the snapshot goes with the volume.</summary>
+    /// <summary>Whether storage can drop the snapshot. If not, only its record is deleted, and its data goes with the volume.</summary>
     private async Task<bool> CanAskAsync(KeptVolume kept, string name, bool force)
     {
         var health = await volumes.Reports.ObserveAsync(kept, await volumes.LeaseAsync(kept.Volume), Deadline);
@@ -79,7 +79,7 @@ internal sealed class KeptDeletion(SupervisedCluster host, KeptVolumes volumes, 
             throw Unarchived(name, "its other snapshots have just been deleted");
         }
 
-        // First, so that no rollback begins with a snapshot that is gone.
+        // The rollback point is removed first, so that no rollback begins from a deleted snapshot.
         host.ChangeVolumes(spec => spec.Rollback?.Snapshot == name ? spec with { Rollback = null } : spec);
         if (others.Count == 0)
         {
@@ -93,7 +93,7 @@ internal sealed class KeptDeletion(SupervisedCluster host, KeptVolumes volumes, 
             _ = await LocalStorage.AskAsync(drop, host.Spec.Name, host.Options);
         }
 
-        // Without the snapshot of its end, no LSN is known to be the last.
+        // A snapshot without an ID is the volume's final one, not taken yet. Its LSN is unknown, which ulong.MaxValue stands for.
         ulong deleted = kept.Snapshots.Except(others).Select(s => s.Id is null ? ulong.MaxValue : s.Lsn).Append(kept.DeletedLsn ?? 0).Max();
         volumes.Change(kept.Volume, now => now with { Snapshots = others, DeletedLsn = deleted });
         volumes.Notify();

@@ -17,7 +17,7 @@ internal sealed class KeptReports(SupervisedCluster host, KeptVolumes volumes, C
 
     private IReadOnlyList<KeptVolume> All => host.Spec.Kept ?? [];
 
-    /// <summary>A cluster that serves is degraded while a kept volume lacks anything.</summary>
+    /// <summary>Adds the kept volumes' problems to a status. An incomplete kept volume makes a serving cluster degraded.</summary>
     public async Task<ClusterStatus> AddToAsync(ClusterStatus status)
     {
         if (status.Phase is not (ClusterPhases.Ready or ClusterPhases.Sleeping or ClusterPhases.Degraded))
@@ -59,7 +59,7 @@ internal sealed class KeptReports(SupervisedCluster host, KeptVolumes volumes, C
     }
 
     /// <summary>Starts the storage of a kept volume, and describes it once a write quorum is ready.</summary>
-    /// <param name="atOnce">The caller only reads, and does its own waiting.</param>
+    /// <param name="atOnce">Do not wait for a quorum, because the caller only reads and does its own waiting.</param>
     /// <exception cref="CliException">There is no such volume, or it does not start.</exception>
     public async Task<ClusterStatus> StatusAsync(Guid volume, bool atOnce = false)
     {
@@ -140,6 +140,7 @@ internal sealed class KeptReports(SupervisedCluster host, KeptVolumes volumes, C
         (health?.LostRows(host.Spec.Archive is not null) ?? [])
         .Append(new() { Kind = HoldingKinds.Volume, Id = kept.Volume.ToString("D"), Holders = health?.Holders ?? 0, Message = shortage });
 
+    /// <summary>What a kept volume lacks, or null, with its health if its storage runs.</summary>
     private async Task<(string? Shortage, KeptHealth? Health)> ShortageAsync(Guid volume, bool waits)
     {
         var storage = volumes.StorageOf(volume);

@@ -15,7 +15,7 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20), RetryInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>A cluster that copies from the volume asks every second.</summary>
+    /// <summary>How long storage keeps running after <see cref="Renew"/>. A cluster that copies from it renews every second.</summary>
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(15);
     private readonly CancellationTokenSource _stop = new();
     private readonly long _createdAt = Stopwatch.GetTimestamp();
@@ -34,7 +34,7 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
 
     public bool IsStopping => _stop.IsCancellationRequested;
 
-    /// <summary>The last <see cref="BeginMove"/>.</summary>
+    /// <summary>The task of the last <see cref="BeginMove"/>.</summary>
     public Task Move { get; private set; } = Task.CompletedTask;
 
     /// <summary>Why the last move that has ended has failed; null: it has not.</summary>
@@ -52,7 +52,7 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
                 QuotaBytes = 0, // nothing writes to it, and it may be larger than the present volume
             });
 
-    /// <summary>Keeps it running for a while.</summary>
+    /// <summary>Keeps the storage running for another <see cref="Lease"/>.</summary>
     public void Renew() => _askedAt = Stopwatch.GetTimestamp();
 
     /// <summary>Starts the processes. A later call retries those that could not start, or have lost their folders.</summary>
@@ -107,7 +107,7 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
         var stage = old.Is.Folder == folder ? CopyReplacement.Stage.Switched : CopyReplacement.Stage.Wanted;
         var replacer = new CopyReplacer(old, stage, Places, _running!.Issuer, host.Status, paths.For(spec))
         {
-            // The folders themselves tell the next supervisor what is left to do.
+            // Nothing is recorded, because the folders show the next supervisor what is left to do.
             Record = _ => { },
             StartSuccessor = () => (_successor = host.NewProcess(
                 StorageSuccessor.Of(old.Is, CopyAddress.Of(placed, paths, disk)), NameOf(copy, spec.Volume))).StartAsync(),
@@ -148,7 +148,7 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
         }
         finally
         {
-            // In this order: the issuer takes the disk of a process that it is not told of for lost.
+            // The successor stops before it is forgotten, because the issuer takes the disk of an unknown process for lost.
             await (_successor?.StopAsync(StopTimeout) ?? Task.CompletedTask);
             _successor = null;
             if (replacer.Holder != old)
@@ -160,7 +160,7 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
 
     private (IReadOnlyList<ManagedProcess> Copies, ManagedProcess? Successor) Places()
     {
-        // In this order: a successor is among the processes before it stops being one.
+        // _successor is read first. A switch adds it to _processes before clearing it, so it is never missing from both.
         var successor = _successor;
         return (_processes, successor);
     }

@@ -12,8 +12,8 @@ using Redoubt.Wal;
 namespace Redoubt.Local.Upgrades;
 
 /// <summary>
-/// The volumes that a cluster had before its major upgrades and rollbacks. Their storage runs as <see cref="KeptUpkeep"/>
-/// decides, and each copy follows the present volume's from disk to disk (docs/decisions/0228).
+/// Manages the "kept" volumes, which a cluster had before its major upgrades and rollbacks (docs/decisions/0228). Their storage runs only
+/// when <see cref="KeptUpkeep"/> needs it. When a copy of the present volume moves to another disk, theirs follow.
 /// </summary>
 internal sealed class KeptVolumes(SupervisedCluster host, LogFile membership) : IAsyncDisposable
 {
@@ -82,7 +82,7 @@ internal sealed class KeptVolumes(SupervisedCluster host, LogFile membership) : 
     public KeptVolume Find(Guid volume) => All.FirstOrDefault(kept => kept.Volume == volume)
         ?? throw new CliException("That snapshot is gone", $"./redoubt snapshot list {host.Options} lists the others.");
 
-    /// <summary>Null: it does not run.</summary>
+    /// <summary>A kept volume's storage; null if it does not run.</summary>
     public KeptStorage? StorageOf(Guid volume) => _storage.GetValueOrDefault(volume);
 
     /// <summary>The processes that share a disk with a copy of the present volume.</summary>
@@ -98,7 +98,7 @@ internal sealed class KeptVolumes(SupervisedCluster host, LogFile membership) : 
     public async Task<KeptHealth> HealthAsync(KeptVolume kept, KeptStorage storage) =>
         HealthOf(kept, await host.Status.AskCopiesAsync(storage.Processes));
 
-    /// <summary>Why a volume is not settled; null: it is, or it is gone.</summary>
+    /// <summary>Why a volume still awaits its last snapshot or its archiving; null if it is settled or gone.</summary>
     public async Task<ArchiveBacklog?> BacklogAsync(Guid volume)
     {
         if (All.FirstOrDefault(kept => kept.Volume == volume) is not { IsSettled: false } kept)
@@ -139,7 +139,7 @@ internal sealed class KeptVolumes(SupervisedCluster host, LogFile membership) : 
         return true;
     });
 
-    /// <summary>The storage of the present volume must have stopped.</summary>
+    /// <summary>Stops all kept storage. The present volume's storage must have stopped first.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
@@ -148,14 +148,14 @@ internal sealed class KeptVolumes(SupervisedCluster host, LogFile membership) : 
         await Task.WhenAll(_storage.Values.Select(storage => storage.DisposeAsync().AsTask()));
     }
 
-    /// <summary>Nothing else starts, stops or removes a volume meanwhile.</summary>
+    /// <summary>Runs work while nothing else starts, stops or removes a volume.</summary>
     public async Task<T> LockedAsync<T>(Func<Task<T>> work)
     {
         using var turn = await _gate.EnterAsync(_stop.Token);
         return await work();
     }
 
-    /// <summary>Only inside <see cref="LockedAsync"/>.</summary>
+    /// <summary>Starts a kept volume's storage, after that of its source. Call it only inside <see cref="LockedAsync"/>.</summary>
     public async Task<KeptStorage> StartAsync(KeptVolume kept)
     {
         var spec = kept.In(host.Spec);
@@ -168,13 +168,13 @@ internal sealed class KeptVolumes(SupervisedCluster host, LogFile membership) : 
             _storage[kept.Volume] = storage = new KeptStorage(spec, host.Paths, [.. processes], membership);
             if (kept.Checked is not null)
             {
-                // Files that have changed while nothing ran may be damaged anywhere.
+                // Files that changed while storage was stopped may be damaged anywhere, so the date is set back to force a scrub.
                 var scrubbed = AreDisksChecked(kept) ? kept.ScrubbedAt : DateTimeOffset.UnixEpoch;
                 Change(kept.Volume, now => now with { Checked = null, ScrubbedAt = scrubbed });
             }
         }
 
-        // A crash may have come before the record.
+        // The successor is recorded here too, in case a crash came before Adopt recorded it.
         RecordSuccessor(storage.Processes.Where(copy => !kept.IsSettled && SuccessorFile.Read(copy.Is.DataDir) is null), host.Spec.Volume);
         await storage.StartAsync(host.Status, _held);
         return storage;
@@ -208,7 +208,7 @@ internal sealed class KeptVolumes(SupervisedCluster host, LogFile membership) : 
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // The other copies tell it.
+                // This is not fatal, because the other copies record the successor too.
                 copy.Note($"cannot record the volume's successor: {e.Message}");
             }
         }
@@ -250,7 +250,7 @@ internal sealed class KeptVolumes(SupervisedCluster host, LogFile membership) : 
     /// <returns>Whether any storage still runs.</returns>
     private async Task<bool> RoundAsync()
     {
-        // In this order: a spec that a switch has just made does not fit the processes yet.
+        // The spec is read before IsStarting, because a spec that a switch has just made does not match the processes yet.
         var seen = host.Spec;
         if (host.Upgrades.IsStarting)
         {
@@ -272,7 +272,7 @@ internal sealed class KeptVolumes(SupervisedCluster host, LogFile membership) : 
         return !_storage.IsEmpty;
     }
 
-    /// <summary>One volume's failure does not hold up the others.</summary>
+    /// <summary>Runs work and logs its failure, so that one volume does not hold up the others.</summary>
     private async Task TryAsync(Func<Task> work)
     {
         try
@@ -300,7 +300,7 @@ internal sealed class KeptVolumes(SupervisedCluster host, LogFile membership) : 
 
         bool hasLastState = storage is not null && await TakeLastSnapshotAsync(Find(volume), storage, copies!);
 
-        // In this order: a move changes the record before it ends.
+        // isMoving is read before the record, because a move changes the record before it ends.
         bool isMoving = storage is { Move.IsCompleted: false };
         var kept = Find(volume);
         var health = copies is null ? null : HealthOf(kept, copies);

@@ -9,7 +9,7 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Local.Upgrades;
 
-/// <summary>The supervisor's part in major upgrades: one at a time, each in the background, whatever becomes of its command.</summary>
+/// <summary>Runs major upgrades in the supervisor, one at a time and in the background, even if the requesting command exits.</summary>
 internal sealed class LocalUpgrades(SupervisedCluster host) : IAsyncDisposable
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
@@ -70,7 +70,7 @@ internal sealed class LocalUpgrades(SupervisedCluster host) : IAsyncDisposable
         }
     }
 
-    /// <summary>Refuses what would add something that the user has not consented to losing, or would start the old version.</summary>
+    /// <summary>Near the switch, refuses requests that would start the old version, or add something that the upgrade would end.</summary>
     public void RequireCompatible(ControlRequest request)
     {
         bool interferes = request switch
@@ -136,7 +136,7 @@ internal sealed class LocalUpgrades(SupervisedCluster host) : IAsyncDisposable
     {
         lock (_folders)
         {
-            // In this order: a run's volume is in the spec before the run ends.
+            // _run is read before the spec. A run's volume enters the spec before the run ends, so one of the two protects it.
             string? spared = _run?.VolumeFolder;
             VolumeFolders.Sweep(host.Paths, host.Spec, spared);
         }
@@ -259,7 +259,7 @@ internal sealed class LocalUpgrades(SupervisedCluster host) : IAsyncDisposable
         }
     }
 
-    /// <param name="isOwn">The caller is the upgrade that is under way. Any other leaves the work to that one.</param>
+    /// <param name="isOwn">Whether the caller is the running upgrade. Other callers skip the sweep while one runs.</param>
     /// <returns>Why it has failed; null: it is done.</returns>
     private async Task<string?> TrySweepAsync(bool isOwn)
     {

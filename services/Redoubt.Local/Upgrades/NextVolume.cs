@@ -7,8 +7,8 @@ using Redoubt.Local.Hosting;
 namespace Redoubt.Local.Upgrades;
 
 /// <summary>The processes of the volume that a cluster switches to, while its gateway and its ports stay (docs/decisions/0200).</summary>
-/// <param name="Copies">Its storage, which runs.</param>
-/// <param name="Primary">Starts at the switch.</param>
+/// <param name="Copies">The new volume's storage processes, which are running.</param>
+/// <param name="Primary">The definition of the new primary, which starts at the switch.</param>
 internal sealed record NextVolume(List<ManagedProcess> Copies, ManagedProcess.Definition Primary)
 {
     /// <summary>Starts the new storage ahead of the pause. It waits for its source, and writes nothing meanwhile.</summary>
@@ -26,7 +26,7 @@ internal sealed record NextVolume(List<ManagedProcess> Copies, ManagedProcess.De
     public Task AbandonAsync() => Task.WhenAll(Copies.Select(copy => copy.KillAsync(stay: true, wipe: false)));
 
     /// <summary>Records the new volume, and starts its primary. The computes have stopped; the old storage goes on.</summary>
-    /// <param name="change">Gives the cluster that volume.</param>
+    /// <param name="change">Turns the cluster's spec into the one with the new volume.</param>
     /// <returns>The rest of the work, for which no client waits.</returns>
     public async Task<Func<Task>> SwitchAsync(SupervisedCluster host, Func<ClusterSpec, ClusterSpec> change)
     {
@@ -36,7 +36,7 @@ internal sealed record NextVolume(List<ManagedProcess> Copies, ManagedProcess.De
         host.ChangeVolumes(change);
         new FolderOwnership(host.Paths, next).MarkEarlier([old.Volume]);
 
-        // Not before the record: the new storage now writes to the archive that it has replaced the old volume.
+        // This must follow the spec's change: it makes the new storage write to the archive that it has replaced the old volume.
         VolumeSwitch.Point(host.Paths, next, host.Storage);
         await oldVolume.StopIssuingAsync();
         host.Kept.Adopt(old, host.Storage, next.Volume);

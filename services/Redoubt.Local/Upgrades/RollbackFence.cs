@@ -13,14 +13,14 @@ internal static class RollbackFence
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60), PollInterval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Leaves the primary stopped for the command, which stops the cluster. It serves again if that does not come.</summary>
-    /// <returns>The wait for that stop.</returns>
+    /// <summary>Leaves the primary stopped, for the command to stop the cluster. If that stop is late, the primary restarts.</summary>
+    /// <returns>The task that waits for the cluster's stop, or restarts the primary.</returns>
     /// <exception cref="CliException">A client has committed meanwhile; the primary serves again.</exception>
     public static async Task<Task> CloseAsync(SupervisedCluster host, CancellationToken stop)
     {
         long nextXid = host.Spec.Rollback?.NextXid ?? throw new CliException($"{host.Spec.Name} has no upgrade to roll back.");
 
-        // A subscription would go on applying after the count, and its publisher does not resend that.
+        // Subscriptions are turned off: one would apply changes after the count, and its publisher would not resend them.
         string parameters = Path.Combine(host.Paths.For(host.Spec).VolumeFiles, "closed.conf");
         string given = await File.ReadAllTextAsync(host.Paths.Parameters, stop);
         WholeFile.Replace(parameters, given + "\n" + ParametersFile.Line("max_logical_replication_workers", "0"));

@@ -11,7 +11,7 @@ internal static class RollbackMarks
 
     public static void Close(ClusterPaths paths, ClusterSpec spec) => File.WriteAllBytes(Closed(paths, spec), []);
 
-    /// <summary>Must come before a primary starts: after a crash, the mark would hide its commits.</summary>
+    /// <summary>Removes the closed mark. Call it before a primary starts, or after a crash the mark would hide new commits.</summary>
     public static void Reopen(ClusterPaths paths, ClusterSpec spec)
     {
         if (IsClosed(paths, spec))
@@ -24,7 +24,7 @@ internal static class RollbackMarks
     /// <summary>Whether a rollback has made the spec, and its command has not seen the old version start.</summary>
     public static bool IsUnfinished(ClusterPaths paths, ClusterSpec spec) => spec.Kept is [_, ..] && File.Exists(Begun(paths, spec));
 
-    /// <summary>Comes before the spec of the rolled back cluster is saved, and means nothing until then.</summary>
+    /// <summary>Marks a rollback as begun. Call it before the new spec is saved; the mark has no effect until then.</summary>
     public static void Begin(ClusterPaths paths, ClusterSpec back)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(Begun(paths, back))!);

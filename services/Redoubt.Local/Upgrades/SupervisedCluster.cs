@@ -50,7 +50,7 @@ internal sealed class SupervisedCluster : ClusterHost
                 branch.Reconfigure();
             }
 
-            // The signal makes an agent read the file now, not within 2 s.
+            // SIGHUP makes an agent reread the gateway's settings now, instead of within 2 s.
             foreach (var compute in concernsReplicas ? Processes.Computes : [Primary])
             {
                 if (await Status.SaysAsync(compute) is (_, ProcessStates.Ready) && compute.Pid is { } pid)

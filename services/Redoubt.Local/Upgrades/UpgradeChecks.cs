@@ -18,7 +18,7 @@ internal sealed class UpgradeChecks(SupervisedCluster host)
     public static List<UpgradeFinding> Merge(IEnumerable<UpgradeFinding> own, IEnumerable<UpgradeFinding> reported) =>
         [.. own.Concat(reported).DistinctBy(f => UpgradeTerms.SubjectOf(f.Kind, f.Message))];
 
-    /// <returns>Whether it serves or sleeps.</returns>
+    /// <returns>Whether the primary serves or sleeps.</returns>
     public async Task<bool> AskPrimaryAsync()
     {
         var report = await host.Status.ProbeAsync(host.Primary);

@@ -6,7 +6,7 @@ namespace Redoubt.Local.Upgrades;
 /// <summary>Sends a command's requests about a major upgrade to the supervisor.</summary>
 internal static class UpgradeClient
 {
-    /// <summary>Starts an upgrade or a rehearsal, and follows it to its end. A cancellation abandons it while it can.</summary>
+    /// <summary>Starts an upgrade or a rehearsal, and follows it to its end. Cancelling abandons it if that is still possible.</summary>
     /// <exception cref="CliException">The cluster does not run, or the supervisor refuses or ends.</exception>
     public static async Task<UpgradeResult> RunAsync(
         ClusterPaths paths, UpgradeRequest request, Action<string> progress, CancellationToken cancellation)

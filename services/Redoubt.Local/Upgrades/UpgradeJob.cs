@@ -30,7 +30,7 @@ internal sealed class UpgradeJob(SupervisedCluster host, int postgres, string bi
 
     private string Folder => Path.Combine(host.Paths.Upgrade, Volume);
 
-    /// <param name="snapshot">Null: the branch is of the present.</param>
+    /// <param name="snapshot">The snapshot to branch from; null means the present state.</param>
     public CreateBranchRequest Request(string? snapshot)
     {
         var request = new CreateBranchRequest
@@ -83,7 +83,7 @@ internal sealed class UpgradeJob(SupervisedCluster host, int postgres, string bi
         await process.StartAsync();
     }
 
-    /// <returns>Null until it answers. An agent that has ended has failed, although it is started again.</returns>
+    /// <returns>The agent's report; null until it answers. Any exit of the agent counts as failure, despite its restart.</returns>
     public async Task<UpgradeReport?> ReportAsync()
     {
         if (_process is not { } process)
@@ -102,7 +102,7 @@ internal sealed class UpgradeJob(SupervisedCluster host, int postgres, string bi
         return failure is null ? report?.Upgrade : new UpgradeReport { Stage = UpgradeStages.Failed, Failure = failure };
     }
 
-    /// <summary>Ends the agent, and deletes its files. The empty folder tells the sweep of the branch.</summary>
+    /// <summary>Ends the agent, and deletes its files. The empty folder stays, so that the sweep knows of the branch.</summary>
     public async Task StopAsync()
     {
         if (_process is { } process)

@@ -30,7 +30,7 @@ internal sealed class UpgradePause(SupervisedCluster host)
         var primary = Task.Run(() => host.Primary.StopAsync(Timeout));
         _replicas = Task.WhenAll(_stopped.Skip(1).Select(replica => Task.Run(() => replica.StopAsync(Timeout))));
 
-        // Not awaited before the lock is released, which a change of a stream may be waiting for.
+        // Awaited only after host.Changing is released, because a stream change may hold the streams' lock while it waits for that one.
         _streams = Task.Run(host.Streams.SuspendAsync);
         return primary;
     }
@@ -38,10 +38,10 @@ internal sealed class UpgradePause(SupervisedCluster host)
     public Task AwaitReplicasStoppedAsync() => _replicas;
 
     /// <summary>Ends the pause, and starts what it has stopped. It may be repeated.</summary>
-    /// <param name="resumes">False: the cluster stops.</param>
+    /// <param name="resumes">False if the cluster is stopping, so that nothing is started.</param>
     public async Task EndAsync(bool resumes)
     {
-        // After a switch that broke off, the old version would take commits that the recorded volume lacks.
+        // Nothing resumes after an interrupted switch: the old version would take commits that the recorded volume lacks.
         resumes &= host.Primary.Is.Environment[Variables.Volume] == host.Spec.Volume.ToString("D");
         var streams = _streams;
         _streams = null;
@@ -73,7 +73,7 @@ internal sealed class UpgradePause(SupervisedCluster host)
         }
     }
 
-    /// <returns>The name of one that is not ready in time; null: all are.</returns>
+    /// <returns>The name of a compute that has failed or is not ready in time; null if all are ready.</returns>
     public async Task<string?> AwaitComputesAsync(CancellationToken cancellation)
     {
         var clock = Stopwatch.StartNew();

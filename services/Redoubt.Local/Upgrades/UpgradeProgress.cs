@@ -54,12 +54,12 @@ internal sealed class UpgradeProgress(UpgradeRequest request, Action<string> log
         _changed.Raise();
     }
 
-    /// <summary>Waits until there is more than the caller has.</summary>
+    /// <summary>Waits until there are more lines than the caller has seen, or a result.</summary>
     public async Task<UpgradeAnswer> NextAsync(int seen)
     {
         while (true)
         {
-            // In this order: a change after the first read completes the task, and all lines are there before the result.
+            // The signal is taken first, so no later change is missed. The result is read before the lines, so no line is lost.
             var next = _changed.Next;
             var result = _result;
             lock (_lines)

@@ -16,8 +16,8 @@ using static Redoubt.Orchestration.Upgrades.MajorUpgrade;
 namespace Redoubt.Local.Upgrades;
 
 /// <summary>
-/// One attempt of <see cref="Orchestration.Upgrades.MajorUpgrade"/>. Only the switch is stored: a supervisor that dies before it takes the
-/// job with it, and the next one starts the old version and runs <see cref="UpgradeSweep"/>.
+/// One attempt of <see cref="Orchestration.Upgrades.MajorUpgrade"/>. Only the switch to the new volume is stored. If the supervisor dies
+/// earlier, the job dies too, and the next supervisor starts the old version and runs <see cref="UpgradeSweep"/>.
 /// </summary>
 internal sealed class UpgradeRun(SupervisedCluster host, UpgradeProgress progress) : IPlatform<View, Step>
 {
@@ -34,6 +34,8 @@ internal sealed class UpgradeRun(SupervisedCluster host, UpgradeProgress progres
     private UpgradeResult _result = new(host.Spec.Postgres, progress.Request.Postgres);
     private List<UpgradeFinding> _own = [];
     private UpgradeReport? _rehearsal;
+
+    // _kept is the old volume's last snapshot. _pin is the upgraded branch's snapshot, from which the new volume is restored.
     private Snapshot? _kept, _pin;
     private IReadOnlyList<Snapshot> _earlier = [];
     private NextVolume? _next;
@@ -48,7 +50,7 @@ internal sealed class UpgradeRun(SupervisedCluster host, UpgradeProgress progres
     /// <summary>True from just before the switch until all of the supervisor works with the new volume.</summary>
     public bool IsStarting => _isSwitching;
 
-    /// <summary>Whether the cluster must stay as the user has consented to.</summary>
+    /// <summary>True from the preparation through the switch, when the cluster must stay as it was when the user consented.</summary>
     public bool IsClosing => _isSwitching || _view.Phase is Phase.Preparing or Phase.Pausing;
 
     public string PhaseName =>
@@ -58,7 +60,7 @@ internal sealed class UpgradeRun(SupervisedCluster host, UpgradeProgress progres
 
     private string Root => _old.Volume.ToString("D");
 
-    /// <summary>Unique, so that a late snapshot of an earlier attempt is not taken for this one's.</summary>
+    /// <summary>Labels this attempt's snapshots, so that a late snapshot of an earlier attempt is not taken for one of them.</summary>
     private string NeededBy => $"{UpgradeSweep.NeededBy} ({VolumeFolder})";
 
     /// <summary>Returns when one version serves again, or cannot.</summary>
@@ -339,6 +341,7 @@ internal sealed class UpgradeRun(SupervisedCluster host, UpgradeProgress progres
         }
     }
 
+    /// <summary>Adds the time since the previous step ended to this step's share of the pause.</summary>
     private void Count(string step)
     {
         long now = _inPhase.ElapsedMilliseconds;

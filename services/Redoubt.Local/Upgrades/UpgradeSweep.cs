@@ -8,7 +8,7 @@ namespace Redoubt.Local.Upgrades;
 /// <summary>Deletes the branches, snapshots and files of an upgrade that did not reach its switch. Nothing else records those.</summary>
 internal static class UpgradeSweep
 {
-    /// <summary>How the <c>needed_by</c> of an attempt's snapshots begins.</summary>
+    /// <summary>The prefix of <c>needed_by</c> in the snapshots that an upgrade takes.</summary>
     public const string NeededBy = "a major upgrade";
 
     /// <summary>Call it only while no upgrade is under way.</summary>

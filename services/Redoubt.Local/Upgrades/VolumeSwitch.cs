@@ -10,7 +10,7 @@ namespace Redoubt.Local.Upgrades;
 /// <summary>The spec and the files of a cluster that gets a new volume, restored from a snapshot in one of its own volumes.</summary>
 internal static class VolumeSwitch
 {
-    /// <summary>The cluster with a new volume, as far as that is known before its source.</summary>
+    /// <summary>The spec of the cluster on a new volume. The caller adds the volume's source.</summary>
     public static ClusterSpec Next(ClusterSpec spec, Guid volume, int postgres) => spec with
     {
         Volume = volume,
@@ -21,8 +21,8 @@ internal static class VolumeSwitch
         Rollback = null,
     };
 
-    /// <summary>The cluster back at its rollback point. Its present volume is kept.</summary>
-    /// <param name="snapshots">Those of the present volume, as far as they are known.</param>
+    /// <summary>The spec of the cluster after a rollback: a new volume from the rollback point, with the present one kept.</summary>
+    /// <param name="snapshots">The present volume's snapshots, as far as they are known.</param>
     /// <param name="branches">The volumes that still have a branch's record.</param>
     public static ClusterSpec Back(ClusterSpec spec, IEnumerable<Snapshot> snapshots, IReadOnlyList<string> branches)
     {

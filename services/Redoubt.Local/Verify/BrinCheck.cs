@@ -15,7 +15,7 @@ internal sealed class BrinCheck(CheckSession session, string schema)
 {
     private const string What = "BRIN indexes";
 
-    /// <summary>The pages are read one by one while others write, so only what shows in every reading counts.</summary>
+    /// <summary>Pages are read one by one while others write, so a finding counts only if it shows in this many readings.</summary>
     private const int Readings = 3;
 
     /// <summary><c>REVMAP_PAGE_MAXITEMS</c>, access/brin_page.h.</summary>
@@ -102,7 +102,7 @@ internal sealed class BrinCheck(CheckSession session, string schema)
     private void Report(BrinIndex index, string problem) => session.Report.BrinError(
         $"BRIN index {index.Name} in {session.Database} {problem}", VerifyReport.Fix.Reindex(session.Database, index.Name));
 
-    /// <summary>The rows that a query returns every time. Only certain ones are worth another reading.</summary>
+    /// <summary>The rows that a query returns in every reading. It is repeated only while a certain finding remains.</summary>
     private async Task<HashSet<Suspect>> LastingAsync(string sql, CancellationToken cancellation)
     {
         HashSet<Suspect> suspects = [.. await session.ListAsync(sql, Suspect.Read, cancellation)];
@@ -125,7 +125,7 @@ internal sealed class BrinCheck(CheckSession session, string schema)
         items AS (SELECT n, i.* FROM filled, {schema}.brin_page_items(page, {index.Oid}::regclass) i WHERE i.blknum IS NOT NULL)
         """;
 
-    /// <remarks>An entry of the map is unused if its offset is 0, whatever its block is.</remarks>
+    /// <remarks>Finds summaries without a map entry, and the reverse. An entry with offset 0 is unused, whatever its block.</remarks>
     private string UnlinkedSummaries(BrinIndex index, int pagesPerRange) => $"""
         {Contents(index)},
         summaries AS (SELECT format('%s (%s,%s)', blknum, n, itemoffset) AS place FROM items WHERE attnum = 1),
@@ -137,6 +137,7 @@ internal sealed class BrinCheck(CheckSession session, string schema)
         SELECT place, true FROM (TABLE summaries UNION ALL TABLE map) both_sides GROUP BY place HAVING count(*) = 1
         """;
 
+    /// <summary>Finds the block ranges that have a row which their summary does not cover, or not provably.</summary>
     /// <remarks>The snapshot is older than the summaries that are read, and a row is in its summary before it commits.</remarks>
     private string UncoveredRanges(BrinIndex index, BrinColumn column, int pagesPerRange) => $"""
         {Contents(index)},

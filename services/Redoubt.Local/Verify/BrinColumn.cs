@@ -3,7 +3,7 @@ using Npgsql;
 namespace Redoubt.Local.Verify;
 
 /// <summary>A column of a BRIN index, with the SQL that tells whether a summary covers a value <c>v</c>.</summary>
-/// <param name="Number">From 1.</param>
+/// <param name="Number">The column's position in the index, from 1.</param>
 /// <param name="Expression">Gives the indexed value of a row of the table.</param>
 /// <param name="Predicate">Selects the rows that are indexed.</param>
 /// <param name="Summarizer">The name of the operator class's first support function, which stands for the form of its summaries.</param>
@@ -18,7 +18,7 @@ internal sealed record BrinColumn(
     private const string Inclusion = "brin_inclusion_opcinfo";
     private const uint FirstNormalObjectId = 16384;
 
-    /// <summary>Further select list items, each after a comma, that parse pageinspect's text of a summary in <c>shown</c>.</summary>
+    /// <summary>Extra select list items, each after a comma. They parse <c>shown</c>, which is pageinspect's text of a summary.</summary>
     public string Bounds => Summarizer switch
     {
         // "low .. high". A text that holds the separator itself cannot be split: then its first and last occurrence differ.
@@ -42,7 +42,7 @@ internal sealed record BrinColumn(
         _ => "",
     };
 
-    /// <summary>True or false for a value that is not null; null if the summary's text does not tell.</summary>
+    /// <summary>An SQL condition: the summary covers the non-null value <c>v</c>. It is NULL if the summary's text cannot tell.</summary>
     public string Covers => (Summarizer, Type) switch
     {
         (MinMax, _) => $"v {Collate} BETWEEN ends[1] AND ends[2]",
@@ -58,7 +58,8 @@ internal sealed record BrinColumn(
     /// <summary>Reads the columns of an index that the session has locked.</summary>
     public static async Task<List<BrinColumn>> ReadAsync(CheckSession session, uint index, string table, CancellationToken cancellation)
     {
-        // An index has no dependency on built-in functions, operators and types.
+        // One row per key column, with this record's fields in order. PostgreSQL records no dependency on built-in functions, operators and
+        // types, so any such dependency means user code.
         string sql = $"""
             SELECT k, pg_get_indexdef(i.indexrelid, k, false), coalesce(pg_get_expr(i.indpred, i.indrelid), 'true'), p.amproc::text,
                 format_type(o.opcintype, -1), coalesce('COLLATE ' || nullif(i.indcollation[k - 1], 0)::regcollation::text, ''),
@@ -84,7 +85,7 @@ internal sealed record BrinColumn(
 
     private static string Listed(string name) => $"substring(shown FROM ' {name}: ([{{][^}}]*[}}])')::text[]";
 
-    /// <summary>The input of a user's range type can run the checks of a domain.</summary>
+    /// <summary>Resolves anyrange to the actual type. A user's range type is not built in: its input can run a domain's checks.</summary>
     private async Task<BrinColumn> WithRangeTypeAsync(CheckSession session, string table, CancellationToken cancellation)
     {
         // COALESCE with an untyped null reduces a domain to its base type.

@@ -8,10 +8,10 @@ namespace Redoubt.Local.Verify;
 /// <summary>A superuser's transaction in one database. It is never committed, so the checks leave nothing behind.</summary>
 internal sealed class CheckSession(NpgsqlConnection connection, VerifyReport report, bool isStandby) : IAsyncDisposable
 {
-    /// <summary>A prepared transaction can hold a lock for good.</summary>
+    /// <summary>Limits each lock wait, because a prepared transaction can hold a lock indefinitely.</summary>
     private const string LockTimeout = "3s";
 
-    /// <summary>What brings a new connection to the state of this one.</summary>
+    /// <summary>The SQL that restores this session's state after a reconnect.</summary>
     private string _setup = "BEGIN";
 
     public string Database => connection.Database;
@@ -81,7 +81,7 @@ internal sealed class CheckSession(NpgsqlConnection connection, VerifyReport rep
 
     /// <summary>Runs the check of one relation, and releases its locks. An obstacle is reported as not checked.</summary>
     /// <param name="what">The relation's kind, in the plural.</param>
-    /// <returns>Any other error of the check, which may be a fault; else null.</returns>
+    /// <returns>An error that is no such obstacle, and so may mean corruption; null if there is none.</returns>
     public async Task<PostgresException?> TryAsync(string what, bool isUnlogged, Func<Task> check, CancellationToken cancellation)
     {
         if (isUnlogged && isStandby)

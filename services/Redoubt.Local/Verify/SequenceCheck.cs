@@ -5,7 +5,7 @@ namespace Redoubt.Local.Verify;
 
 /// <summary>Finds sequences of serial and identity columns that are about to return a value that the column has.</summary>
 /// <remarks>
-/// A sequence that has lost values looks so, but so does one after <c>setval</c> or after rows with explicit values. Nothing that is stored
+/// That may mean that the sequence has lost values, but <c>setval</c> or rows with explicit values cause it too. Nothing that is stored
 /// tells them apart, so this is a warning.
 /// </remarks>
 internal static class SequenceCheck
@@ -15,7 +15,8 @@ internal static class SequenceCheck
     /// <summary><c>SEQ_LOG_VALS</c>, commands/sequence.c: no more values are handed out without WAL, so no more can be lost.</summary>
     private const int UnloggedValues = 32;
 
-    /// <remarks>A sequence that cycles repeats its values by design. A foreign partition would be read over the network.</remarks>
+    /// <summary>Lists the sequences that columns own, with the fields of <see cref="Owned"/> in order.</summary>
+    /// <remarks>A cycling sequence repeats values by design. A foreign partition is not read, since that needs the network.</remarks>
     private const string Sequences =
         """
         SELECT s.seqrelid::regclass::text, CASE t.relkind WHEN 'r' THEN 'ONLY ' ELSE '' END || t.oid::regclass::text,

@@ -4,10 +4,10 @@ using Redoubt.Wal;
 
 namespace Redoubt.Local.Verify;
 
-/// <summary>Checks the hints that only a compute's page has against storage's <c>pg_xact</c>, because queries trust them.</summary>
+/// <summary>Checks the hint bits that only a compute's page has against storage's <c>pg_xact</c>, because queries trust them.</summary>
 internal sealed class ServerHints(GroupRouter router, LocalComparison.Fetch fetch)
 {
-    // access/clog.h
+    // pg_xact has two status bits for each transaction (access/clog.h).
     private const int PerByte = 4;
     private const uint PerPage = PerByte * PageRedo.PageSize;
     private const int Committed = 1;
@@ -16,7 +16,7 @@ internal sealed class ServerHints(GroupRouter router, LocalComparison.Fetch fetc
 
     private readonly Dictionary<uint, ReadOnlyMemory<byte>> _pages = [];
 
-    /// <summary>Whether <c>pg_xact</c> has the opposite end of a transaction. It has none for a crashed or truncated one.</summary>
+    /// <summary>Whether <c>pg_xact</c> contradicts any hint. A crashed or truncated transaction has no status, and so cannot.</summary>
     public async Task<bool> IsAnyFalseAsync(IEnumerable<UnloggedHints.Outcome> hints, CancellationToken cancellation)
     {
         foreach (var (xid, isCommitted) in hints)

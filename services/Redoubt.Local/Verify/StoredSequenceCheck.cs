@@ -6,8 +6,8 @@ using Redoubt.Wal;
 namespace Redoubt.Local.Verify;
 
 /// <summary>
-/// Finds sequences whose page in storage has a <c>log_cnt</c> above 0, as release 0.4.0 stored a sequence's new file. A server may have
-/// handed out that many values without WAL.
+/// Finds sequences whose page in storage has a <c>log_cnt</c> above 0, which is how release 0.4.0 stored a sequence's new file. A server
+/// may have handed out that many values without WAL.
 /// </summary>
 /// <remarks>A physical import stores such pages too, and loses no value. So this is a warning.</remarks>
 internal static class StoredSequenceCheck

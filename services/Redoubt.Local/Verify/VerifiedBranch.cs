@@ -18,7 +18,7 @@ internal sealed record VerifiedBranch(ClusterStatus Status, Guid Volume, NpgsqlC
         var session = new NpgsqlConnection(LocalDatabase.Parse(uri).RequireProof(new ClusterLogins(paths).ProofFolder).ToString());
         try
         {
-            // A session that listens cannot be moved, so the branch cannot sleep.
+            // The gateway cannot move a session that has run LISTEN, so this session keeps the branch awake.
             await session.OpenAsync(cancellation);
             await using var listen = new NpgsqlCommand("LISTEN redoubt_verify", session);
             await listen.ExecuteNonQueryAsync(cancellation);

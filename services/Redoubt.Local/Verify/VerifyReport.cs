@@ -23,7 +23,7 @@ internal sealed class VerifyReport(Action<string> progress)
     /// <summary>BRIN indexes that miss rows, or will when they grow.</summary>
     public long BrinErrors { get; private set; }
 
-    /// <summary>Findings that a user's own statements can cause as well. They fail nothing.</summary>
+    /// <summary>The number of findings that a user's own statements can also cause. They do not fail the verification.</summary>
     public long Warnings { get; private set; }
 
     public long Faults => Mismatches + AmcheckErrors + BrinErrors;

@@ -89,7 +89,7 @@ internal sealed class DelayLine : IDisposable
         }
     }
 
-    /// <returns>When to deliver again; 0: nothing waits.</returns>
+    /// <returns>The timestamp of the next delivery; 0 if no data waits.</returns>
     private long Deliver()
     {
         long next = 0;

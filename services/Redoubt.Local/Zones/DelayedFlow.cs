@@ -14,7 +14,7 @@ internal sealed class DelayedFlow
     private static readonly long ShortestRetry = Stopwatch.Frequency / 5000;
     private static readonly long LongestRetry = Stopwatch.Frequency / 20;
 
-    /// <summary>An empty chunk is the end of the stream.</summary>
+    /// <summary>The data that waits for its due time, oldest first. An empty chunk marks the end of the stream.</summary>
     private readonly Queue<(long Due, byte[] Bytes, int Length)> _chunks = new();
     private readonly Epoll _epoll;
     private int _held;
@@ -75,7 +75,7 @@ internal sealed class DelayedFlow
 
             if (!Send(chunk.Bytes.AsSpan(0, chunk.Length)))
             {
-                // A suspended receiver may not read for minutes.
+                // The retry backs off by an eighth of the delay so far, from 0.2 to 50 ms: a suspended receiver may not read for minutes.
                 return chunk.Due + late + Math.Clamp(late / 8, ShortestRetry, LongestRetry);
             }
 

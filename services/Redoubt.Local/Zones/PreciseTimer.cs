@@ -5,7 +5,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Local.Zones;
 
-/// <summary>A timerfd(2) on the clock of <see cref="Stopwatch"/>. Sleeps and epoll's timeout count whole milliseconds.</summary>
+/// <summary>A timerfd(2) on the clock of <see cref="Stopwatch"/>. Sleeps and epoll's timeout have only 1 ms resolution.</summary>
 internal sealed partial class PreciseTimer : IDisposable
 {
     private const int Monotonic = 1;

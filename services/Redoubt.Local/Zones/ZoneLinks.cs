@@ -9,7 +9,7 @@ namespace Redoubt.Local.Zones;
 /// <summary>Three zones on one machine: a link between two goes through a <see cref="DelayLine"/>, one within a zone is direct.</summary>
 internal sealed class ZoneLinks(TimeSpan roundTrip) : IDisposable
 {
-    /// <summary>A round trip that every cluster of this process gets, so that any test can run with distant zones.</summary>
+    /// <summary>Names a round-trip time for all clusters of this process, so that any test can run with distant zones.</summary>
     public const string Variable = "REDOUBT_TEST_ZONE_DELAY";
 
     private readonly DelayLine _line = new(roundTrip);
@@ -44,10 +44,10 @@ internal sealed class ZoneLinks(TimeSpan roundTrip) : IDisposable
         }
     }
 
-    /// <summary>What gives each process of one cluster the storage addresses of its zone.</summary>
+    /// <summary>Returns a function that rewrites a process's storage addresses, so that other zones are reached with the delay.</summary>
     public Func<ManagedProcess.Definition, ManagedProcess.Definition> NewRouter()
     {
-        // A replica starts out with the primary's addresses, so those of the first process are kept.
+        // The direct addresses come from the first process, because a replica inherits the primary's rewritten ones.
         string[]? direct = null;
         return process =>
         {

@@ -24,7 +24,7 @@ internal static partial class BranchOptions
             return new BranchPoint(Lsn: lsn.Value);
         }
 
-        // A text such as "5m" may be a time or a snapshot's name. Both are sent, and an existing snapshot wins.
+        // A text such as "yesterday" may be a time or a snapshot's name. Both are sent, and an existing snapshot wins.
         string? snapshot = text.All(c => c == '-' || char.IsAsciiDigit(c) || char.IsAsciiLetterLower(c)) ? text : null;
         try
         {

@@ -33,6 +33,8 @@ internal static class StoragePoolCommand
             var lifecycle = new PoolLife(paths, cancellation);
             await lifecycle.PrepareAsync(parsed.GetValue<string>("--name")!, parsed.GetValue(nodes), parsed.GetValue(overcommit));
             bool runs = PoolSupervisor.PidOf(paths) is not null;
+
+            // Without --detach, this process is the pool's supervisor. With it, the same command runs again in the background.
             if (!runs && !parsed.GetValue(detach))
             {
                 var supervising = new PoolSupervisor(paths).RunAsync(cancellation);

@@ -22,6 +22,7 @@ internal sealed partial class NpmRegistry
             FromEnvironment("userconfig") ?? (machine.Variable("HOME") is { Length: > 0 } home ? Path.Combine(home, ".npmrc") : null),
             FromEnvironment("globalconfig") ?? Array.Find([$"{machine.Usr}/local/etc/npmrc", $"{machine.Usr}/etc/npmrc"], File.Exists),
         ];
+
         // A key's first value wins, so the files are in order of precedence, and each is read from its last line.
         var settings = files.Where(File.Exists).SelectMany(file => File.ReadLines(file!).Reverse()).Select(line => Line().Match(line))
             .Where(line => line.Success).ToLookup(line => line.Groups["key"].Value, line => Expand(line.Groups["value"].Value));

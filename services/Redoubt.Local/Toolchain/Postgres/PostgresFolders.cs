@@ -5,7 +5,7 @@ namespace Redoubt.Local.Toolchain.Postgres;
 /// <param name="Usr">Where the system's packages are.</param>
 internal sealed record PostgresFolders(Func<string, string?> Variable, string Cache, string Usr = "/usr")
 {
-    /// <summary>conda-forge is not asked for this version and later ones.</summary>
+    /// <summary>The first major version that is still a preview. For previews, the npm build is preferred to conda-forge's.</summary>
     public const int FirstPreview = 19;
 
     public static PostgresFolders OfThisMachine => new(Environment.GetEnvironmentVariable, RepositoryLayout.Downloads);

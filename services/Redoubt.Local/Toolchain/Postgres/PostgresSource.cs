@@ -67,7 +67,7 @@ internal sealed class PostgresSource(PostgresFolders folders, int major, NpmPack
         {
             try
             {
-                // env drops the privileges that setpriv itself still has when it looks the program up.
+                // setpriv still has root's privileges when it looks a program up. Running postgres through env tests the user's own.
                 if (await MajorOfAsync(bin, [.. OsAccount.ForPostgres().Prefix(), "env"], cancellation) == major)
                 {
                     return bin;
@@ -82,7 +82,7 @@ internal sealed class PostgresSource(PostgresFolders folders, int major, NpmPack
         return null;
     }
 
-    /// <summary>The machine and the version decide the source. A failure never leads to the other one.</summary>
+    /// <summary>Downloads from conda-forge if micromamba is there (previews prefer npm), else from npm. There is no fallback.</summary>
     private async Task<string> DownloadAsync(CancellationToken cancellation)
     {
         string? micromamba = folders.SearchPath.Select(folder => Path.Combine(folder, "micromamba")).FirstOrDefault(File.Exists);

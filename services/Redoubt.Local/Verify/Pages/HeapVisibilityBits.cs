@@ -3,9 +3,10 @@ using Redoubt.Wal;
 
 namespace Redoubt.Local.Verify.Pages;
 
-/// <summary>What a visibility map says about heap pages (access/heap/visibilitymap.c), and whether they bear it out.</summary>
+/// <summary>Checks a visibility map's bits against the heap pages (access/heap/visibilitymap.c).</summary>
 internal static class HeapVisibilityBits
 {
+    /// <summary>A map has two bits for each heap block, all-visible (1) and all-frozen (2), so a byte covers four blocks.</summary>
     private const uint HeapBlocksPerPage = (PageRedo.PageSize - BufferMask.HeaderSize) * 4;
     private const int AllFrozen = 2;
     private const uint FirstNormalXid = 3;

@@ -13,10 +13,10 @@ internal static class PageComparison
     /// <summary>Why unlogged relations are not compared, but for their init forks.</summary>
     public const string Unlogged = "changes of unlogged relations are not in the WAL";
 
-    /// <summary>Lower page LSNs are counters that stand in where nothing is logged.</summary>
+    /// <summary>A lower page LSN is a fake LSN: a counter that PostgreSQL uses where nothing is logged.</summary>
     private static readonly Lsn FirstRealLsn = new(0x1000000);
 
-    /// <summary>Why a page is not checked; null for a verdict that is a result.</summary>
+    /// <summary>Why a page with this verdict counts as not checked; null if the verdict is conclusive.</summary>
     public static string? ReasonOf(PageVerdict verdict) => verdict switch
     {
         PageVerdict.UnknownRelation => "the relation is not committed or its database takes no connections, so its type is unknown",
@@ -25,13 +25,14 @@ internal static class PageComparison
         _ => null,
     };
 
-    /// <param name="key">Of a relation's main fork, init fork or visibility map.</param>
+    /// <param name="key">A page of a relation's main fork, init fork or visibility map.</param>
     /// <param name="kind">Null if no catalog shows the relation.</param>
     /// <param name="redone">8,192 bytes; zeros if the WAL has no such page.</param>
     /// <param name="theirs">The server's 8,192 bytes.</param>
     /// <param name="at">The offset of a byte that differs, unless the verdict is <see cref="PageVerdict.Same"/>.</param>
     public static PageVerdict Compare(in PageKey key, RelationKind? kind, ReadOnlySpan<byte> redone, ReadOnlySpan<byte> theirs, out int at)
     {
+        // The comparison starts at pd_flags, after the page's LSN and checksum.
         at = BufferMask.FlagsAt + redone[BufferMask.FlagsAt..].CommonPrefixLength(theirs[BufferMask.FlagsAt..]);
         if (at == PageRedo.PageSize)
         {
@@ -70,6 +71,7 @@ internal static class PageComparison
         return at == PageRedo.PageSize ? PageVerdict.Same : PageVerdict.MapBitsDiffer;
     }
 
+    /// <summary>Judges a server's page for which the WAL has produced only zeros.</summary>
     private static PageVerdict CompareWithNothing(RelationKind? kind, ReadOnlySpan<byte> theirs)
     {
         if (BufferMask.LsnOf(theirs) >= FirstRealLsn)
@@ -141,7 +143,7 @@ internal static class PageComparison
         return at < PageRedo.PageSize ? PageVerdict.Differs : PageVerdict.Same;
     }
 
-    /// <summary>Names the difference between two masked pages, which it changes.</summary>
+    /// <summary>Classifies the difference between two masked pages. It modifies the pages.</summary>
     private static PageVerdict Classify(byte rmgr, Span<byte> redone, Span<byte> theirs)
     {
         if (rmgr == RmgrId.Generic)

@@ -17,7 +17,7 @@ public static class UnloggedHints
         }
     }
 
-    /// <summary>The transaction outcomes that only the server's heap page has as hints. Valid if the masked pages are equal.</summary>
+    /// <summary>The transaction outcomes in hint bits that only the server's heap page has. The masked pages must be equal.</summary>
     public static HashSet<Outcome> OutcomesOnlyOnServer(ReadOnlySpan<byte> redone, ReadOnlySpan<byte> theirs)
     {
         // access/htup_details.h, access/transam.h
@@ -88,6 +88,6 @@ public static class UnloggedHints
         return PageRedo.PageSize;
     }
 
-    /// <summary>That a transaction has committed, or has not and never will.</summary>
+    /// <summary>A hint bit's claim that a transaction has committed, or that it never will.</summary>
     public readonly record struct Outcome(uint Xid, bool IsCommitted);
 }
