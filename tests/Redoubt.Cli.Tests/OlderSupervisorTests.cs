@@ -1,8 +1,10 @@
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
+using Redoubt.Control.Imports;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
+using Redoubt.Local.Supervision;
 
 namespace Redoubt.Cli.Tests;
 
@@ -33,6 +35,19 @@ public sealed class OlderSupervisorTests : IDisposable
 
         Assert.StartsWith("shop runs release 0.4.0 or older; run ./redoubt down", refused.Message, StringComparison.Ordinal);
         Assert.Equal(["release", "status", "down"], _commands);
+    }
+
+    [Fact]
+    public async Task Its_cluster_is_not_destroyed_with_an_import_that_cannot_be_cancelled()
+    {
+        new ClusterSpec { Name = "shop", Volume = Guid.NewGuid() }.Save(_paths.Spec);
+        new ImportFolder(_paths).Save(new ImportOrder { Id = "1" }, "postgresql://127.0.0.1:9/source", null);
+        _ = ServeAsync("""{"name":"shop","phase":"Ready"}""");
+
+        await Assert.ThrowsAsync<CliException>(() => ClusterStop.RunAsync(_paths, destroy: true, force: false, Token));
+
+        Assert.True(File.Exists(_paths.Spec));
+        Assert.Equal(["release"], _commands);
     }
 
     private async Task ServeAsync(string status)

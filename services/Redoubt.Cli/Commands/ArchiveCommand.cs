@@ -227,7 +227,7 @@ internal static class ArchiveCommand
             return ArchiveLocator.OpenAsync(url, parsed.GetValue(key), null, cancellation);
         }
 
-        var spec = ClusterSpec.Load(paths.Spec) ?? throw CliException.Usage($"There is no cluster in {paths.Folder}", "name the archive with --to URL.");
+        var spec = ClusterSpec.Load(paths.Spec) ?? throw new CliException($"There is no cluster in {paths.Folder}", "name the archive with --to URL.", FailureCode.NotFound) { ExitCode = CliException.WrongUsage };
         string own = spec.Archive
             ?? throw CliException.Usage($"{spec.Name} has no archive", "start it with ./redoubt up --archive URL, or name one with --to URL.");
         (own, var volume) = branch is null ? (own, spec.Volume)

@@ -25,6 +25,12 @@ internal static class ImportAtStop
     public static async Task<bool> CancelAsync(ClusterPaths paths, ClusterSpec? spec, CancellationToken cancellation)
     {
         var folder = new ImportFolder(paths);
+        if (File.Exists(folder.OrderFile))
+        {
+            // This refusal must end the command: the import can still be cancelled once the cluster has been restarted.
+            await ControlClient.RequireReleaseAsync(paths, cancellation);
+        }
+
         ImportStatus? status = null;
         try
         {

@@ -64,7 +64,6 @@ internal static class ManifestSpec
         // A gateway that only sleepAfter implies is spelled out, so that it stays when an option turns sleep off.
         stored = stored.Has("sleepAfter") && !stored.Has("gateway") ? stored.With("gateway", new JsonObject()) : stored;
         spec = spec with { Resource = stored, Parameters = ParameterText.Of(manifest.Spec.Postgres).Good };
-        spec = stored.Has("gateway") ? spec.WithGateway() : spec with { GatewayPort = null };
         return spec is { AppDatabase: null, Bootstrap: null } && manifest.Has("spec.database") ? WithLateDatabase(spec, manifest) : spec;
     }
 

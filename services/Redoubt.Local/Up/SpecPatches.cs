@@ -26,7 +26,7 @@ internal static class SpecPatches
         Patch(request.History, "history", text => History(text, stored["history.maxSize"]));
 
         // --archive and --peer may name local files, which no manifest field can express, so they only remove the stored field.
-        stored = request.Archive is null ? stored : stored.With("objectStore", null);
+        stored = request.Archive is null ? stored : stored.With("objectStore", null).WithOption("retention", stored["retention"]);
         stored = request.Peer is null ? stored : stored.With("peer", null);
         spec = spec with { Resource = stored };
         return WithGateway(request.HistoryMaxBytes is { } bytes ? WithHistorySize(spec, bytes) : spec, request);
@@ -49,7 +49,7 @@ internal static class SpecPatches
             throw CliException.Usage($"{implying} needs a gateway", "leave it or --gateway off out.");
         }
 
-        if (request.Gateway == false || (request.Gateway is null && implying is null && spec.GatewayPort is null))
+        if (request.Gateway == false || (request.Gateway is null && implying is null && !spec.Resource.Has("gateway")))
         {
             return spec with { GatewayPort = null, Resource = spec.Resource.With("gateway", null).With("sleepAfter", null) };
         }

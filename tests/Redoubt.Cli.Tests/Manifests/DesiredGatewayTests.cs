@@ -40,6 +40,15 @@ public sealed class DesiredGatewayTests
     }
 
     [Fact]
+    public void A_gateway_keeps_its_port_when_an_option_takes_it_over_from_the_manifest()
+    {
+        var declared = DesiredSpec.Of(null, Plain with { GatewayPort = 6141, Manifest = ManifestReaderTests.Read("{gateway: {}}") });
+        var bare = Plain with { Manifest = ManifestReaderTests.Read("{}") };
+        UpRequest[] requests = [bare with { Gateway = true }, bare with { Pool = "5" }, bare with { SleepAfter = "5m" }];
+        Assert.All(requests, request => Assert.Equal(6141, DesiredSpec.Of(declared, request).GatewayPort));
+    }
+
+    [Fact]
     public void Pool_and_reads_imply_the_gateway_and_stay_until_each_is_turned_off()
     {
         Assert.Null(DesiredSpec.Of(null, Plain with { Pool = "off", Reads = "primary" }).Gateway);

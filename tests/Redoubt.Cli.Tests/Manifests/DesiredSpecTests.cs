@@ -22,6 +22,8 @@ public sealed class DesiredSpecTests : IDisposable
         Assert.Null(Up(declared, "{}").Archive);
         var given = Up(declared, $"{{{Store}}}}}", new UpRequest("a") { Archive = "file:///a" });
         Assert.Equal("file:///a", Up(given, "{}").Archive);
+        var retained = Up(null, $"{{{Store}}}, retention: 7d}}", new UpRequest("a") { Archive = "file:///a" });
+        Assert.Equal(168, Up(retained, "{}").ArchiveHours);
     }
 
     [Fact]
