@@ -22,7 +22,8 @@ public sealed class VerifyTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _harness = await OperatorHarness.StartAsync(withOperator: false);
-        _harness.Node.Archive = new JsonObject { ["isWriter"] = true, ["base"] = "0/1000000", ["at"] = "0/2000000" };
+        var window = new JsonObject { ["from"] = "0/1000000", ["to"] = "0/2000000", ["isOpen"] = true };
+        _harness.Node.Archive = new JsonObject { ["isWriter"] = true, ["base"] = "0/1000000", ["at"] = "0/2000000", ["window"] = window };
         _harness.StartOperator();
         Apply(schedule: null);
         await _harness.ReadyAsync(Name);
