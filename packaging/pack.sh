@@ -77,7 +77,7 @@ pack_tool
 echo "packing the tarball" >&2
 pack_tarball
 echo "packing the chart" >&2
-archive "redoubt-$version.tgz" -C "$root/charts" redoubt
+archive "redoubt-$version.tgz" --dereference -C "$root/charts" redoubt
 echo "building the kubectl plugin for ${*:-$platform}" >&2
 WORK=${programs%/*}/build/plugin PLATFORMS=${*:-$platform} "$root/kubectl/pack.sh" "$files" "${url}kubectl-redoubt.tar.gz"
 
