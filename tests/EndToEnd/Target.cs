@@ -88,7 +88,7 @@ public abstract class Target : IAsyncDisposable
         await MakeNamespaceAsync(OperatorNamespace);
 
         // Helm does not upgrade CRDs.
-        await Tool.RunAsync(await Tool.KubectlAsync(), ["--kubeconfig", Kubeconfig, "apply", "--server-side", "--force-conflicts", "-f", "-"], await Tool.RunAsync(helm, ["show", "crds", chart]));
+        await Tool.RunAsync(await Tool.KubectlAsync(), ["--kubeconfig", Kubeconfig, "apply", "--server-side", "--force-conflicts", "-f", "-"], await Tool.OutputAsync(helm, ["show", "crds", chart]));
         await Tool.RunAsync(helm, ["--kubeconfig", Kubeconfig, "upgrade", "--install", "redoubt", chart, "--namespace", OperatorNamespace, "--set", $"imagePrefix={ImagePrefix}", .. more]);
         await OperatorIsReadyAsync();
         Console.WriteLine($"chart installed and operator ready in {clock.Elapsed.TotalSeconds:0.0} s");

@@ -30,6 +30,16 @@ internal static class Tool
     /// <exception cref="InvalidOperationException">It failed: the message holds its output.</exception>
     public static async Task<string> RunAsync(string program, IEnumerable<string> arguments, string? stdin = null, bool mayFail = false)
     {
+        var (output, errors) = await CaptureAsync(program, arguments, stdin, mayFail);
+        return output + errors;
+    }
+
+    /// <summary>As <see cref="RunAsync"/>, but only standard output, which is what a pipe would carry.</summary>
+    public static async Task<string> OutputAsync(string program, IEnumerable<string> arguments) =>
+        (await CaptureAsync(program, arguments, stdin: null, mayFail: false)).Output;
+
+    private static async Task<(string Output, string Errors)> CaptureAsync(string program, IEnumerable<string> arguments, string? stdin, bool mayFail)
+    {
         var start = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = stdin is not null };
         using var process = Process.Start(start)!;
         if (stdin is not null)
@@ -40,7 +50,8 @@ internal static class Tool
         var output = process.StandardOutput.ReadToEndAsync();
         var errors = process.StandardError.ReadToEndAsync();
         await process.WaitForExitAsync();
-        var text = await output + await errors;
-        return process.ExitCode == 0 || mayFail ? text : throw new InvalidOperationException($"{program} {string.Join(' ', arguments)} failed: {text}");
+        return process.ExitCode == 0 || mayFail
+            ? (await output, await errors)
+            : throw new InvalidOperationException($"{program} {string.Join(' ', arguments)} failed: {await output}{await errors}");
     }
 }
