@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using Redoubt.Compute.Postgres;
 
 namespace Redoubt.Compute.Tests;
@@ -11,28 +12,19 @@ public sealed class CostlyQuestionTests
     [InlineData(500, false, 2)]
     public async Task Scrapes_repeat_a_query_less_often_the_more_it_costs(int costMs, bool isWritten, int expected)
     {
-        var time = new SetTime();
+        var time = new FakeTimeProvider();
         var question = new CostlyQuestion(time);
         int asked = 0;
-        for (int scrape = 0; scrape < 100; scrape++, time.Ms += 10_000)
+        for (int scrape = 0; scrape < 100; scrape++, time.Advance(TimeSpan.FromSeconds(10)))
         {
             await question.AskIfDueAsync(isWritten ? $"{scrape}" : "", () =>
             {
                 asked++;
-                time.Ms += costMs;
+                time.Advance(TimeSpan.FromMilliseconds(costMs));
                 return Task.CompletedTask;
             });
         }
 
         Assert.Equal(expected, asked);
-    }
-
-    private sealed class SetTime : TimeProvider
-    {
-        public long Ms { get; set; }
-
-        public override long TimestampFrequency => 1000;
-
-        public override long GetTimestamp() => Ms;
     }
 }

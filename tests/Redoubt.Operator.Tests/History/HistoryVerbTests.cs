@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.Time.Testing;
 using Redoubt.Control.History;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
@@ -153,7 +154,7 @@ public sealed class HistoryVerbTests : IAsyncLifetime
     {
         await _harness.StopOperatorAsync();
         using var client = _harness.Client();
-        var time = new ManualTime();
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         var writer = new StatusWriter(new KubeApi(client), time);
         Assert.NotNull(await WriteAsync(1, null));
         time.Advance(StatusWriter.LsnPeriod);

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Time.Testing;
+
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>The operator's events on a server that takes few of them.</summary>
@@ -10,7 +12,7 @@ public sealed class EventTests
     public async Task Events_that_the_server_has_no_room_for_come_later_and_hold_nothing_up()
     {
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
-        harness.Time = new ManualTime();
+        harness.Time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         harness.Server.Faults.FailNext(int.MaxValue, 429, (_, path) => IsEvent(path));
         harness.StartOperator();
         harness.Apply("{storage: {copies: 1}}");
@@ -26,7 +28,7 @@ public sealed class EventTests
     [Fact]
     public async Task A_compute_that_ends_again_and_again_makes_few_events_with_counts()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
         harness.Time = time;
         var (began, taken) = (time.GetUtcNow(), 0); // twenty at once, and one more every five seconds

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using Redoubt.Operator.Reconcile;
 using Redoubt.Operator.Runtime;
 
@@ -9,7 +10,7 @@ public sealed class ExpectationsTests
     [Fact]
     public void The_last_write_of_a_slow_plan_is_waited_for_as_long_as_any()
     {
-        var (time, key) = (new ManualTime(), new ObjectKey("default", "demo"));
+        var (time, key) = (new FakeTimeProvider(DateTimeOffset.UtcNow), new ObjectKey("default", "demo"));
         var expectations = new Expectations(time);
         expectations.Expect(key, () => true);
         time.Advance(Expectations.Patience * 2);

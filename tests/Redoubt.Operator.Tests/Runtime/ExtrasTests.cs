@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using k8s.Models;
+using Microsoft.Extensions.Time.Testing;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Api;
 using Redoubt.Operator.Planning;
@@ -140,7 +141,7 @@ public sealed class ExtrasTests
     public async Task A_copy_that_is_only_slow_is_told_and_when_it_is_so_no_more()
     {
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
-        harness.Time = new ManualTime();
+        harness.Time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         harness.Node.AckMs["demo-storage-1"] = 240;
         harness.StartOperator();
         harness.Apply("{storage: {copies: 3}}");

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
@@ -12,7 +13,7 @@ public sealed class ManyRefusedTests
     [Fact]
     public async Task Many_clusters_that_are_refused_make_less_than_two_writes_a_minute_each_and_one_event()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
         harness.Time = time;
         var requests = new ConcurrentQueue<(string Method, string Path)>();

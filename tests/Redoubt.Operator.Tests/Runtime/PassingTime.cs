@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Time.Testing;
+
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>
@@ -47,7 +49,7 @@ internal static class PassingTime
                 bool holds = condition();
                 if (!holds && harness.IsIdle)
                 {
-                    ((ManualTime)harness.Time).Advance(step);
+                    ((FakeTimeProvider)harness.Time).Advance(step);
                 }
 
                 return holds;

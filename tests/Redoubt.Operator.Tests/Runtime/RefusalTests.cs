@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.Time.Testing;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Reconcile;
@@ -95,7 +96,7 @@ public sealed class RefusalTests
     [Fact]
     public void A_step_that_stays_refused_is_tried_less_than_twice_a_minute()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         var refusals = new Refusals(time);
         var key = new ObjectKey("default", "demo");
         var error = new KubeApiException(System.Net.HttpStatusCode.Forbidden, "Forbidden", "no");

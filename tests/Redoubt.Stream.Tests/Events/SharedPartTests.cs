@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using Redoubt.Control.Streams;
 using Redoubt.Streaming.Events;
 using Redoubt.Streaming.Sinks;
@@ -17,12 +18,12 @@ public sealed class SharedPartTests
             (7, a, 'c', 10, 0), (7, a, 'c', 10, 0), (7, b, 'c', 10, 0), (7, b, 'd', 10, 0), (7, b, 'd', 11, 0), (7, b, 'd', 11, 1),
             (8, b, 'd', 11, 1),
         ];
-        var (clock, together, alone) = (new SetTime(), new EventBatch(), new EventBatch());
+        var (clock, together, alone) = (new FakeTimeProvider(DateTimeOffset.UnixEpoch), new EventBatch(), new EventBatch());
         var shared = new EnvelopeWriter(clock);
         uint open = 0;
         foreach (var (xid, table, operation, lsn, millis) in events)
         {
-            clock.Millis = millis;
+            clock.SetUtcNow(DateTimeOffset.FromUnixTimeMilliseconds(millis));
             if (xid != open)
             {
                 shared.Begin(100, 0, open = xid);
@@ -35,12 +36,5 @@ public sealed class SharedPartTests
         }
 
         Assert.Equal(SeenEvent.AllOf(alone), SeenEvent.AllOf(together));
-    }
-
-    private sealed class SetTime : TimeProvider
-    {
-        public long Millis { get; set; }
-
-        public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(Millis);
     }
 }
