@@ -66,11 +66,9 @@ internal static class SchemaComparison
         var (before, after) = await reader.BothAsync(state => CatalogDigest.ReadAsync(state, cancellation));
         return
         [
-            .. from phrase in after.ChangesSince(before)
-               let end = phrase.LastIndexOf(" was ", StringComparison.Ordinal)
-               let change = phrase[(end + " was ".Length)..]
-               where change != "rewritten"
-               select new SchemaChange(change, "object", phrase[..end]),
+            .. from change in after.ChangesSince(before)
+               where change.Kind != CatalogChange.Rewritten
+               select new SchemaChange(change.Kind, "object", change.Name),
         ];
     }
 

@@ -49,9 +49,9 @@ internal static class StreamClient
                 await DeleteAsync(paths, request with { Verb = StreamVerb.Delete, Change = null }, progress, CancellationToken.None);
                 StreamDestination.RemoveIfUnused(newFolder);
             }
-            catch (CliException left)
+            catch (CliException left) when (e is CliException failed && failed.Cause != left.Cause)
             {
-                throw new CliException(e is CliException && e.Message != left.Message ? $"{e.Message} {left.Message}" : left.Message);
+                throw new CliException($"{failed.Message} {left.Cause}", left.Advice, failed.Code);
             }
 
             throw;

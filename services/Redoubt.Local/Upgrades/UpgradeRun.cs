@@ -349,6 +349,5 @@ internal sealed class UpgradeRun(SupervisedCluster host, UpgradeProgress progres
         _stepEnded = now;
     }
 
-    private string Failed(string why) => $"{_old.Name} stays on PostgreSQL {_old.Postgres}, unchanged: {why.TrimEnd('.')}"
-        + (why.Contains("./redoubt", StringComparison.Ordinal) ? "" : ".");
+    private string Failed(string why) => $"{_old.Name} stays on PostgreSQL {_old.Postgres}, unchanged: {why}";
 }

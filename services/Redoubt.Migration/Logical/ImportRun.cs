@@ -142,7 +142,7 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
         if (_unchanged.GetValueOrDefault(key) != version
             && (await CatalogDigest.ReadAsync(side, cancellation)).ChangesSince(Digest(key)) is [var first, ..])
         {
-            return first;
+            return first.ToString();
         }
 
         _unchanged[key] = version;

@@ -34,19 +34,19 @@ internal sealed class CatalogDigest
 
     public static CatalogDigest Parse(string text) => new(text.Split('\n', StringSplitOptions.RemoveEmptyEntries));
 
-    /// <summary>Phrases such as <c>table public.orders was changed</c>, sorted; empty when the schema is the same.</summary>
-    public IReadOnlyList<string> ChangesSince(CatalogDigest earlier) =>
+    /// <summary>The objects that differ, sorted by name; empty when the schema is the same.</summary>
+    public IReadOnlyList<CatalogChange> ChangesSince(CatalogDigest earlier) =>
     [
         .. _entries.Keys.Union(earlier._entries.Keys).Order(StringComparer.Ordinal)
             .Select(name => (earlier._entries.GetValueOrDefault(name), _entries.GetValueOrDefault(name)) switch
             {
-                (null, _) => $"{name} was created",
-                (_, null) => $"{name} was dropped",
-                var (then, now) when then.Hash != now.Hash => $"{name} was changed",
-                var (then, now) when then.File != now.File && then.Columns != now.Columns => $"{name} was rewritten",
+                (null, _) => new CatalogChange(name, CatalogChange.Created),
+                (_, null) => new CatalogChange(name, CatalogChange.Dropped),
+                var (then, now) when then.Hash != now.Hash => new CatalogChange(name, CatalogChange.Changed),
+                var (then, now) when then.File != now.File && then.Columns != now.Columns => new CatalogChange(name, CatalogChange.Rewritten),
                 _ => null,
             })
-            .OfType<string>(),
+            .OfType<CatalogChange>(),
     ];
 
     /// <summary>One line for each object, about 60 bytes long.</summary>

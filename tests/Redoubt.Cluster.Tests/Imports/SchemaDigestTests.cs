@@ -73,7 +73,7 @@ public sealed class SchemaDigestTests
         {
             await user.ExecuteAsync(sql, default);
             var after = await CatalogDigest.ReadAsync(reader, default);
-            var changes = after.ChangesSince(before);
+            var changes = after.ChangesSince(before).Select(one => one.ToString()).ToList();
             Assert.True(change == "" ? changes.Count == 0 : changes.Contains(change), $"{sql}: {string.Join("; ", changes)}");
             before = CatalogDigest.Parse(after.ToString());
         }

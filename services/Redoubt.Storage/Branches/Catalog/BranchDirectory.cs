@@ -1,6 +1,5 @@
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
-using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
 
@@ -123,8 +122,7 @@ internal sealed class BranchDirectory(
             branch.Copies = (uint)copies[pin.Id].Count(c => c.Counts);
 
             // One copy's progress must not hide that another is stalled.
-            var messages = copies[pin.Id].Select(c => c.Message).Where(message => message.Length > 0)
-                .OrderByDescending(message => message.Contains(RemoteBase.Stalled, StringComparison.Ordinal));
+            var messages = copies[pin.Id].OrderByDescending(c => c.IsStalled).Select(c => c.Message).Where(message => message.Length > 0);
             branch.Message = expiry.WhyKept(pin.Id) ?? messages.FirstOrDefault()
                 ?? (branch.Copies < shape.WriteQuorum ? $"only {branch.Copies} of {shape.Copies} copies can serve it" : "");
             branch.Backup = branch.Backup is null ? null : BackupReports.Merge(copies[pin.Id]) ?? branch.Backup;

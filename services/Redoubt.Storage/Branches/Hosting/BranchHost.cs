@@ -143,5 +143,6 @@ internal sealed class BranchHost : IDisposable
         Message = Open.FailureOf(entry.Volume) ?? StallOf(entry.Volume)?.Message
             ?? Open.Find(entry.Volume)?.Message ?? CopyingOf(entry.Parent) ?? "",
         Backups = { _backups.ReportOf(entry) },
+        IsStalled = StallOf(entry.Volume) is not null,
     };
 }

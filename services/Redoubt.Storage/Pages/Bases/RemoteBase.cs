@@ -14,9 +14,6 @@ namespace Redoubt.Storage.Pages.Bases;
 /// </summary>
 internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBase
 {
-    /// <summary>The text that precedes the cause of a stall in <see cref="Describe"/>.</summary>
-    public const string Stalled = "; stalled: ";
-
     private const int KeysPerCall = 64;
     private const int MostAbsent = 100_000;
 
@@ -72,7 +69,7 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
     {
         var (done, total) = Progress;
         string progress = $"copying pages from the restore source: {done} of about {Math.Max(total, done)}";
-        return problem is null ? progress : progress + Stalled + problem;
+        return problem is null ? progress : $"{progress}; stalled: {problem}";
     }
 
     /// <summary>A stall outlasts the opening of the store in which it began, until the copying comes further than it did there.</summary>
