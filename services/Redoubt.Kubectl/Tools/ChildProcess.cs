@@ -7,8 +7,6 @@ namespace Redoubt.Kubectl.Tools;
 /// <summary>Runs other programs. Arguments are passed as they are, never through a shell.</summary>
 internal static class ChildProcess
 {
-    private const int Sigterm = 15;
-
     /// <summary>The path of a program as a shell finds it; .NET alone would look in the current directory first.</summary>
     public static string Locate(string program, string remedy) =>
         (program.Contains('/') ? [program] : (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Select(
@@ -36,10 +34,9 @@ internal static class ChildProcess
         using var process = Start(start);
         try
         {
-            var output = process.StandardOutput.ReadToEndAsync(deadline.Token);
-            var errors = process.StandardError.ReadToEndAsync(deadline.Token);
+            var (output, errors) = await process.ReadAllTextAsync(deadline.Token);
             await process.WaitForExitAsync(deadline.Token);
-            return new ProcessOutput(process.ExitCode, await output, await errors);
+            return new ProcessOutput(process.ExitCode, output, errors);
         }
         catch (OperationCanceledException) when (deadline.HasPassed)
         {
@@ -58,7 +55,7 @@ internal static class ChildProcess
         try
         {
             using var process = Start(start);
-            await using var forwarding = signals.Token.Register(() => _ = Kill(process.Id, Sigterm));
+            await using var forwarding = signals.Token.Register(() => _ = process.SafeHandle.Signal(PosixSignal.SIGTERM));
             await process.WaitForExitAsync(CancellationToken.None);
             return process.ExitCode;
         }
@@ -67,7 +64,4 @@ internal static class ChildProcess
             signals.IgnoresInterrupt = false;
         }
     }
-
-    [DllImport("libc", EntryPoint = "kill")]
-    private static extern int Kill(int pid, int signal);
 }
