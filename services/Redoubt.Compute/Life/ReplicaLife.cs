@@ -202,10 +202,7 @@ internal sealed class ReplicaLife(
     {
         await _volume.LookAsync(stop).ConfigureAwait(false);
         ulong target = progress.Vdl;
-        for (long began = Environment.TickCount64; progress.ReplayLsn.Value < target && Environment.TickCount64 - began < ReplayPatience.TotalMilliseconds;)
-        {
-            await Task.Delay(ReadyPause, stop).ConfigureAwait(false);
-        }
+        _ = await Polling.UntilAsync(() => progress.ReplayLsn.Value >= target, ReadyPause, ReplayPatience, stop).ConfigureAwait(false);
     }
 
     /// <summary>Takes changed parameters and pg_hba.conf; passwords are the primary's.</summary>

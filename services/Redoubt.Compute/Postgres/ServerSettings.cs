@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
 using Redoubt.Compute.Access;
@@ -96,11 +95,8 @@ public sealed class ServerSettings
             }
 
             _status.Set(ProcessStates.Failed, $"nobody can log in until the settings are fixed: {faults}");
-            long began = Stopwatch.GetTimestamp();
-            while (ConfigurationFiles.Read(_options) == configuration && Stopwatch.GetElapsedTime(began) < RetryPeriod)
-            {
-                await Task.Delay(LookPeriod, cancellationToken).ConfigureAwait(false);
-            }
+            bool HasChanged() => ConfigurationFiles.Read(_options) != configuration;
+            _ = await Polling.UntilAsync(HasChanged, LookPeriod, RetryPeriod, cancellationToken).ConfigureAwait(false);
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Redoubt.Control.Values;
 using Redoubt.Gateway.Hba;
@@ -57,11 +56,7 @@ internal sealed class LoginServer(GatewayOptions options, RouteTable routes, ISe
     public async Task EndAsync()
     {
         await _refusing.CancelAsync();
-        var waited = Stopwatch.StartNew();
-        while (Count > 0 && waited.Elapsed < RefusalsTimeout)
-        {
-            await Task.Delay(5);
-        }
+        _ = await Polling.UntilAsync(() => Count <= 0, TimeSpan.FromMilliseconds(5), RefusalsTimeout, CancellationToken.None);
     }
 
     private async Task<bool> TryLogInAsync(Arrival arrival, CancellationToken stopping)

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Npgsql;
 using Redoubt.Wal;
 
@@ -30,10 +29,8 @@ internal static class Checkpoints
             return written;
         }
 
-        for (var clock = Stopwatch.StartNew(); (await AskAsync(replica, Position, cancellation)).End < written.End && clock.Elapsed < ReplayPatience;)
-        {
-            await Task.Delay(5, cancellation);
-        }
+        async Task<bool> HasReplayedAsync() => (await AskAsync(replica, Position, cancellation)).End >= written.End;
+        _ = await Polling.UntilAsync(HasReplayedAsync, TimeSpan.FromMilliseconds(5), ReplayPatience, cancellation);
 
         return await AskAsync(replica, "CHECKPOINT; " + Position, cancellation);
     }

@@ -80,10 +80,7 @@ internal sealed class PoolLife(PoolPaths paths, CancellationToken cancellation)
         }
 
         _ = ProcessTree.Signal(status.SupervisorPid ?? 0, ProcessTree.Terminate);
-        for (var clock = Stopwatch.StartNew(); PoolSupervisor.PidOf(paths) is not null && clock.Elapsed < Deadline;)
-        {
-            await Task.Delay(Poll, cancellation);
-        }
+        _ = await Polling.UntilAsync(() => PoolSupervisor.PidOf(paths) is null, Poll, Deadline, cancellation);
 
         await using var held = await paths.LockAsync(paths.Common.Lock, cancellation);
         if (destroy)

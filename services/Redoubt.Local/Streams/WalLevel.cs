@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Npgsql;
 using Redoubt.Control.Imports;
 using Redoubt.Control.Status;
@@ -70,11 +69,9 @@ internal static class WalLevel
     /// <summary>Waits until a compute is ready or has failed. A replica's failure is harmless; the primary's shows at login.</summary>
     private static async Task AwaitReadyAsync(ClusterHost host, ManagedProcess compute, TimeSpan timeout, CancellationToken cancellation)
     {
-        var clock = Stopwatch.StartNew();
-        while (await host.Status.SaysAsync(compute) is not (_, ProcessStates.Ready or ProcessStates.Sleeping or ProcessStates.Failed)
-            && clock.Elapsed < timeout && compute.Failure is null && await compute.IsKeptAliveAsync())
-        {
-            await Task.Delay(PollInterval, cancellation);
-        }
+        async Task<bool> HasSettledAsync() =>
+            await host.Status.SaysAsync(compute) is (_, ProcessStates.Ready or ProcessStates.Sleeping or ProcessStates.Failed)
+            || compute.Failure is not null || !await compute.IsKeptAliveAsync();
+        _ = await Polling.UntilAsync(HasSettledAsync, PollInterval, timeout, cancellation);
     }
 }

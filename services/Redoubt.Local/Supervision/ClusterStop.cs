@@ -64,16 +64,11 @@ internal static class ClusterStop
         {
             var answer = await ControlClient.TryAskAsync(paths, new ControlRequest.Down(mustDrain), cancellation);
             mustDrain &= answer?.Done != ArchiveDrain.Done;
-            var clock = Stopwatch.StartNew();
-            while (ProcessTree.IsAlive(pid) && LockFile.IsHeld(paths.Lock))
+            bool HasStopped() => !ProcessTree.IsAlive(pid) || !LockFile.IsHeld(paths.Lock);
+            if (!await Polling.UntilAsync(HasStopped, TimeSpan.FromMilliseconds(20), Deadline, cancellation))
             {
-                if (clock.Elapsed > Deadline)
-                {
-                    throw new CliException(
-                        $"The supervisor (process {pid}) did not stop within {Deadline.TotalSeconds:0} s", $"see {paths.Logs}.");
-                }
-
-                await Task.Delay(20, cancellation);
+                throw new CliException(
+                    $"The supervisor (process {pid}) did not stop within {Deadline.TotalSeconds:0} s", $"see {paths.Logs}.");
             }
         }
 

@@ -25,11 +25,7 @@ internal static class BranchRehearsal
 
         progress.Report($"Upgrading the branch {name} to PostgreSQL {result.To}, while {host.Spec.Name} serves");
         var starting = host.Branches.HandleAsync(new BranchRequest(BranchVerb.Start, name));
-        var clock = Stopwatch.StartNew();
-        while (!starting.IsCompleted && !progress.IsCancelled && clock.Elapsed < MajorUpgrade.RehearsalDeadline)
-        {
-            await Task.Delay(PollInterval, stop);
-        }
+        _ = await Polling.UntilAsync(() => starting.IsCompleted || progress.IsCancelled, PollInterval, MajorUpgrade.RehearsalDeadline, stop);
 
         var compute = host.Branches.Computes.Of(made.Branches[0].Volume);
         try

@@ -303,7 +303,11 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         Func<ClusterStatus, bool> condition, TimeSpan deadline, string failure, CancellationToken cancellation)
     {
         var status = Status;
-        await Polling.UntilAsync(IsMetAsync, intervalMs: 20, deadline, $"{failure}; see {_paths.Logs}.", cancellation);
+        if (!await Polling.UntilAsync(IsMetAsync, TimeSpan.FromMilliseconds(20), deadline, cancellation))
+        {
+            throw new CliException(failure, $"see {_paths.Logs}.");
+        }
+
         return status;
 
         async Task<bool> IsMetAsync()

@@ -168,11 +168,10 @@ internal sealed partial class RedoBench(BenchRun run) : Measurement(run)
         await crashed.StartAsync(Settings, Cancellation, waitForConnections: false);
 
         var done = Match.Empty;
-        string failure = $"The stock server did not finish its recovery; see {crashed.LogFile}.";
-        await Polling.UntilAsync(HasEndedAsync, intervalMs: 50, TimeSpan.FromMinutes(15), failure, Cancellation);
+        _ = await Polling.UntilAsync(HasEndedAsync, TimeSpan.FromMilliseconds(50), TimeSpan.FromMinutes(15), Cancellation);
         if (!done.Success)
         {
-            throw new CliException(failure);
+            throw new CliException("The stock server did not finish its recovery", $"see {crashed.LogFile}.");
         }
 
         return (Seconds(3), Seconds(1) + Seconds(2));

@@ -71,10 +71,11 @@ internal sealed class ArchiveBench(BenchRun run) : Measurement(run)
     {
         var planner = new RestorePlanner(archive);
         ulong end = (ulong)await BenchSql.LogEndAsync(cluster.ConnectionString, cancellation);
-        await Polling.UntilAsync(
-            async () => (await planner.CompleteBasesAsync(cancellation)).Count > 0
-                && (await planner.EndAsync(cancellation)).At + LongestPageHeader >= end,
-            intervalMs: 200, TimeSpan.FromMinutes(30), "The WAL was not archived within half an hour.", cancellation);
+        async Task<bool> IsArchivedAsync() => (await planner.CompleteBasesAsync(cancellation)).Count > 0
+            && (await planner.EndAsync(cancellation)).At + LongestPageHeader >= end;
+        Require(
+            await Polling.UntilAsync(IsArchivedAsync, TimeSpan.FromMilliseconds(200), TimeSpan.FromMinutes(30), cancellation),
+            "The WAL was not archived within half an hour");
     }
 
     private async Task CostAsync()
@@ -147,11 +148,8 @@ internal sealed class ArchiveBench(BenchRun run) : Measurement(run)
 
         // A backup as it is found when it is needed: a base follows a load as soon as the volume rests.
         Say("waiting for the next base backup");
-        var clock = Stopwatch.StartNew();
-        while (await LogBehindBaseAsync(archive) > LogWithoutBase && clock.Elapsed < TimeSpan.FromMinutes(10))
-        {
-            await Task.Delay(500, Cancellation);
-        }
+        async Task<bool> IsBackedUpAsync() => await LogBehindBaseAsync(archive) <= LogWithoutBase;
+        _ = await Polling.UntilAsync(IsBackedUpAsync, TimeSpan.FromMilliseconds(500), TimeSpan.FromMinutes(10), Cancellation);
     }
 
     private Task<ulong> LogBehindBaseAsync(ArchiveLocator archive) => archive.AskAsync(async a =>

@@ -39,11 +39,7 @@ internal sealed class TimeToWarm(BenchRun run, BenchCluster cluster, AccountsTab
     {
         async Task<double?> SavesAsync() => MetricsText.Sum(await cluster.MetricsAsync(Cancellation), "redoubt_working_set_saves_total");
         double? before = await SavesAsync();
-        var clock = Stopwatch.StartNew();
-        while (before is not null && clock.Elapsed < SaveDeadline && await SavesAsync() == before)
-        {
-            await Task.Delay(PollEvery, Cancellation);
-        }
+        _ = await Polling.UntilAsync(async () => before is null || await SavesAsync() != before, PollEvery, SaveDeadline, Cancellation);
     }
 
     private async Task MeasureAsync(string row, double warmTps)

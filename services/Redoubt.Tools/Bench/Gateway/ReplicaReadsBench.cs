@@ -55,9 +55,10 @@ internal sealed class ReplicaReadsBench(BenchRun run, BenchCluster cluster) : Me
     private async Task SetAsync(GatewayReads mode)
     {
         await cluster.Supervisor.Host.SetGatewayAsync(cluster.Supervisor.Host.Spec.WithOption("gateway.reads", $"{mode}"));
-        await Polling.UntilAsync(
-            async () => (await cluster.StatusAsync()).Reads is not { Replicas: [] },
-            intervalMs: 50, LinkTimeout, "The replica took no reads from the gateway within a minute; report this as a bug.", Cancellation);
+        async Task<bool> TakesReadsAsync() => (await cluster.StatusAsync()).Reads is not { Replicas: [] };
+        Require(
+            await Polling.UntilAsync(TakesReadsAsync, TimeSpan.FromMilliseconds(50), LinkTimeout, Cancellation),
+            "The replica took no reads from the gateway within a minute");
     }
 
     private async Task<(long OnReplica, long All)> CountsAsync() =>

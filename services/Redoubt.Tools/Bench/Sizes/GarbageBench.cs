@@ -25,11 +25,10 @@ internal sealed class GarbageBench(BenchRun run, int denseMiB) : Measurement(run
         Say($"dropping {denseMiB} MiB; the page stores have {with >> 20} MiB, and had {without >> 20} MiB before the table");
         var clock = Stopwatch.StartNew();
         await data.RunAsync("DROP TABLE dense");
-        while (with - cluster.Copies.PageBytes().Sum() < Returned * (with - without))
-        {
-            Require(clock.Elapsed < Longest, $"The space of the dropped table did not return within {Longest.TotalMinutes} minutes");
-            await Task.Delay(500, Cancellation);
-        }
+        bool HasReturned() => with - cluster.Copies.PageBytes().Sum() >= Returned * (with - without);
+        Require(
+            await Polling.UntilAsync(HasReturned, TimeSpan.FromMilliseconds(500), Longest, Cancellation),
+            $"The space of the dropped table did not return within {Longest.TotalMinutes} minutes");
 
         var dropped = new Figure($"a dropped table of {denseMiB} MiB, until its space is back", "s", clock.Elapsed.TotalSeconds);
         Say($"{dropped.Name}: {dropped.Value:0} s");

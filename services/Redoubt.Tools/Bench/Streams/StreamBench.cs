@@ -54,9 +54,11 @@ internal sealed class StreamBench(BenchRun run) : Measurement(run.With("wal_leve
         $"INSERT INTO orders SELECT g, g % 100000, g % 100000 / 100.0, now(), repeat(md5(g::text), {noteParts}) "
         + $"FROM generate_series({first}, {last}) g";
 
-    public static Task UntilAsync(Func<Task<bool>> condition, string what, CancellationToken cancellation)
+    public static async Task UntilAsync(Func<Task<bool>> condition, string what, CancellationToken cancellation)
     {
-        string failure = $"The benchmark waited {Deadline.TotalMinutes:0} minutes for {what}; report this as a bug.";
-        return Polling.UntilAsync(condition, intervalMs: 200, Deadline, failure, cancellation);
+        if (!await Polling.UntilAsync(condition, TimeSpan.FromMilliseconds(200), Deadline, cancellation))
+        {
+            throw new CliException($"The benchmark waited {Deadline.TotalMinutes:0} minutes for {what}", "report this as a bug.");
+        }
     }
 }
