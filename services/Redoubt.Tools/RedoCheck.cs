@@ -17,7 +17,7 @@ internal static class RedoCheck
         if (Array.Find(workloads, file => !file.Exists) is { } missing)
         {
             string fault = Directory.Exists(missing.FullName) ? "is a folder" : "does not exist";
-            throw new CliException($"{missing.FullName} {fault}; name an SQL file for psql.", CliException.WrongUsage);
+            throw CliException.Usage($"{missing.FullName} {fault}", "name an SQL file for psql.");
         }
 
         void Progress(string line)

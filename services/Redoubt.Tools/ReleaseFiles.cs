@@ -16,7 +16,7 @@ internal static class ReleaseFiles
         string script = Path.Combine(RepositoryLayout.Root, "packaging", "pack.sh");
         if (url is not null && !(Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https"))
         {
-            throw new CliException($"--url {UserText.Quote(url)} is not an http or https URL; write one.", CliException.WrongUsage);
+            throw CliException.Usage($"--url {UserText.Quote(url)} is not an http or https URL", "write one.");
         }
 
         string programs = Path.GetFullPath(Path.Combine(RepositoryLayout.Service("Redoubt.Storage"), "..", ".."));

@@ -91,7 +91,7 @@ internal sealed class Inspector : IBranchServer
         {
             string reason = _running.Exception?.InnerException?.Message ?? _status.Message;
             throw new HistoryException(
-                $"PostgreSQL does not start on the state at {at} ({reason.TrimEnd('.')}); check the status, or name another point.");
+                $"PostgreSQL does not start on the state at {at} ({reason.TrimEnd('.')})", "check the status, or name another point.");
         }
 
         ConnectionString = login.ConnectionString(login.Role, login.Database);

@@ -27,13 +27,16 @@ internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWrit
         var databases = entries.Where(entry => entry.Commit.Database != 0).DistinctBy(entry => entry.Commit.Database).ToList();
         if (databases is [var one, var other, ..])
         {
-            throw new HistoryException($"Transaction {one.Commit.Xid} ran in database {one.Database} and {other.Commit.Xid} in "
-                + $"{other.Database}; undo those of one database at a time{(request.Xid is null ? ", with --database" : "")}.");
+            throw new HistoryException(
+                $"Transaction {one.Commit.Xid} ran in database {one.Database} and {other.Commit.Xid} in "
+                + $"{other.Database}",
+                $"undo those of one database at a time{(request.Xid is null ? ", with --database" : "")}.");
         }
 
         if (request is { Xid: not null, Database: { } named } && named != entries[0].Database)
         {
-            throw new HistoryException($"Transaction {entries[0].Commit.Xid} ran in database {entries[0].Database}; leave out --database.");
+            throw new HistoryException(
+                $"Transaction {entries[0].Commit.Xid} ran in database {entries[0].Database}", "leave out --database.");
         }
 
         foreach (string line in entries.Count <= MostListed ? entries.Select(entry => Describe([entry])) : [Describe(entries)])
@@ -133,7 +136,8 @@ internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWrit
             .Where(table => schema is null && table[0] != '(' && SqlNames.Parse(table).Name == name).ToList();
         if (meant.Count > 1)
         {
-            throw new HistoryException($"The name {request.Table} can mean {string.Join(" or ", meant.Take(5))}; give it with its schema.");
+            throw new HistoryException(
+                $"The name {request.Table} can mean {string.Join(" or ", meant.Take(5))}", "give it with its schema.");
         }
     }
 

@@ -26,7 +26,7 @@ internal static class SchemaArchive
         var past = sessions.PastDatabase;
         if (!DumpArchive.IsAvailable(past))
         {
-            throw new HistoryException($"A recovery needs pg_dump in {past.Bin}; install PostgreSQL with its client programs.");
+            throw new HistoryException($"A recovery needs pg_dump in {past.Bin}", "install PostgreSQL with its client programs.");
         }
 
         string filter = string.Concat(await sessions.Past.TextsAsync(Unrelated, cancellation, TableCatalog.Oids(tables)));

@@ -26,8 +26,9 @@ internal static class InPlaceRestore
             case InPlace.Obstacle.Peer:
                 throw new CliException($"{name} has a peer, which cannot follow an in-place restore", $"run ./redoubt up {paths.Options(name)} --peer none first.");
             case InPlace.Obstacle.Import:
-                throw new CliException($"{name} has an unfinished {import!.Title()}, and cannot be restored in place; "
-                    + $"name a new cluster with --as, or run ./redoubt import cancel {paths.Options(name)} first.");
+                throw new CliException(
+                    $"{name} has an unfinished {import!.Title()}, and cannot be restored in place",
+                    $"name a new cluster with --as, or run ./redoubt import cancel {paths.Options(name)} first.");
             case InPlace.Obstacle.NoDatabase:
                 throw CliException.Usage($"There is no cluster in {paths.Folder} to restore in place", "leave --in-place out and name a new one with --as.");
             case InPlace.Obstacle.Standby:

@@ -44,7 +44,9 @@ internal sealed class StandbyPromoter(ClusterPaths paths, bool isForced) : IPlat
                 await FindEndAsync(_followed!, force, cancellation);
                 break;
             case StandbyPromotion.Step.Refuse:
-                throw new CliException($"{_status.Name} is not promoted: {_successor!.Warning}; restore {_followed!.Place.TrimEnd('/')}/"
+                throw new CliException(
+                    $"{_status.Name} is not promoted: {_successor!.Warning}",
+                    $"restore {_followed!.Place.TrimEnd('/')}/"
                     + $"{_successor.Volume} as a new cluster, or promote this one as it is with {force}");
             case StandbyPromotion.Step.AwaitReplay when _sinceProgress.Elapsed > ProgressInterval:
                 _sinceProgress.Restart();

@@ -138,8 +138,8 @@ internal sealed class BranchCatalog(BranchHost host)
         { Error: null } => result,
         { IsOpen: false } => throw LocalStorage.Refusal(result.Error),
         _ => throw new CliException(
-            $"The outcome is open, because too few copies of {host.Spec.Name} answer ({result.Error}): {whenOpen}; "
-            + $"see ./redoubt status {host.Options}"),
+            $"The outcome is open, because too few copies of {host.Spec.Name} answer ({result.Error}): {whenOpen}",
+            $"see ./redoubt status {host.Options}"),
     };
 
     private static bool HasExpired(Branch branch) => IsPast(branch.ExpiresUnixMs);

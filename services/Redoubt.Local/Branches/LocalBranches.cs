@@ -82,7 +82,7 @@ internal sealed class LocalBranches : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            throw new CliException($"{_host.Spec.Name} is stopping; start it again with ./redoubt up {_host.Options}");
+            throw new CliException($"{_host.Spec.Name} is stopping", $"start it again with ./redoubt up {_host.Options}");
         }
         catch (UnauthorizedAccessException e)
         {

@@ -26,7 +26,8 @@ internal static class ClusterBuild
         }
 
         return PostgresFolders.HasServer(last) ? last : throw new CliException(
-            $"{spec.Name} runs on the PostgreSQL in {last}, which is gone; put it back, or choose a build with the same extensions, "
+            $"{spec.Name} runs on the PostgreSQL in {last}, which is gone",
+            "put it back, or choose a build with the same extensions, "
             + $"and repeat the command after: export REDOUBT_PG_BIN_{major}=$(./redoubt bindir --postgres {major})");
 
         bool IsUnrecorded(string bin) => spec.BuildOf(major) is null && bin == LastRun(spec, paths);
@@ -63,8 +64,8 @@ internal static class ClusterBuild
                 .Select(source => source.BuildOf(spec.Postgres)).OfType<string>().Distinct(),
         ];
         return builds.Count <= 1 ? builds.FirstOrDefault() : throw new CliException(
-            $"The source of {spec.Name} may have run on the PostgreSQL in {string.Join(" or ", builds)}; "
-            + $"set REDOUBT_PG_BIN_{spec.Postgres} to its folder, and repeat the command.");
+            $"The source of {spec.Name} may have run on the PostgreSQL in {string.Join(" or ", builds)}",
+            $"set REDOUBT_PG_BIN_{spec.Postgres} to its folder, and repeat the command.");
     }
 
     /// <summary>Whether the URL is a branch backup of that cluster. URLs are compared, since a backup outlasts its branch.</summary>

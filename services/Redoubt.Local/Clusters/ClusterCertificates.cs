@@ -74,7 +74,9 @@ internal static class ClusterCertificates
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TlsFilesException)
         {
-            throw new CliException($"The certificates in {paths.Tls} cannot be maintained ({e.Message.TrimEnd('.')}); make the folder writable, or delete it while the cluster is down to have them recreated.");
+            throw new CliException(
+                $"The certificates in {paths.Tls} cannot be maintained ({e.Message.TrimEnd('.')})",
+                "make the folder writable, or delete it while the cluster is down to have them recreated.");
         }
     }
 

@@ -213,7 +213,7 @@ public sealed record ClusterSpec
     /// <summary>Copies, quorums and protection groups.</summary>
     /// <exception cref="CliException">No quorum is safe for that number of copies.</exception>
     internal VolumeShape Shape => Copies is 1 or 3 or 6 ? VolumeShape.ForCopies(Copies) with { Groups = Groups }
-        : throw new CliException($"{Name} cannot have {Copies} copies; use 6, 3 or 1.", CliException.WrongUsage);
+        : throw CliException.Usage($"{Name} cannot have {Copies} copies", "use 6, 3 or 1.");
 
     /// <summary>Its agent decides whether it is the primary, and <see cref="Follows"/> only repeats that.</summary>
     internal bool IsPaired => Peer is not null || Term is not null;
@@ -333,12 +333,13 @@ public sealed record ClusterSpec
     {
         if (Copies is not (1 or 3 or 6))
         {
-            throw new CliException($"--copies {Copies} has no safe quorum; use 6 (writes need 4), 3 (writes need 2) or 1 (development).", CliException.WrongUsage);
+            throw CliException.Usage(
+                $"--copies {Copies} has no safe quorum", "use 6 (writes need 4), 3 (writes need 2) or 1 (development).");
         }
 
         if (Groups is < 1 or > 64)
         {
-            throw new CliException($"--groups {Groups} is not possible; use 1 to 64.", CliException.WrongUsage);
+            throw CliException.Usage($"--groups {Groups} is not possible", "use 1 to 64.");
         }
 
         if (PageLayoutRules.Options.Problem(Copies, Groups, PageCopies, PageShards) is { } problem)
@@ -348,7 +349,7 @@ public sealed record ClusterSpec
 
         if (Postgres is not (17 or 18 or 19))
         {
-            throw new CliException($"PostgreSQL {Postgres} is not supported; use --postgres 17, 18 or 19.", CliException.WrongUsage);
+            throw CliException.Usage($"PostgreSQL {Postgres} is not supported", "use --postgres 17, 18 or 19.");
         }
 
         try
@@ -366,7 +367,7 @@ public sealed record ClusterSpec
 
         if (Port is < 1 or > 65535)
         {
-            throw new CliException($"--port {Port} is not a valid port; use 1 to 65535.", CliException.WrongUsage);
+            throw CliException.Usage($"--port {Port} is not a valid port", "use 1 to 65535.");
         }
     }
 

@@ -50,8 +50,9 @@ internal sealed class FolderOwnership(ClusterPaths paths, ClusterSpec spec)
             var owners = new PoolOwners(pool);
             if (owners.All().Find(o => o.OwnerId == Id && !Knows(o.Volume) && owners.IsStored(o.Volume)) is { } one)
             {
-                throw new CliException($"{paths.Folder} does not know its cluster's volume {one.Volume}, which may have later commits; "
-                    + "put the newest folder back. To delete that volume with its data: "
+                throw new CliException(
+                    $"{paths.Folder} does not know its cluster's volume {one.Volume}, which may have later commits",
+                    "put the newest folder back. To delete that volume with its data: "
                     + $"./redoubt storage-pool delete-volume {one.Volume} --force {pool.Options}");
             }
         }
@@ -82,8 +83,9 @@ internal sealed class FolderOwnership(ClusterPaths paths, ClusterSpec spec)
             .Where(owner => owner.OwnerId != Id).ToList();
         if (others.Select(PoolOwners.Find).FirstOrDefault(found => found is not null) is { } original)
         {
-            throw new CliException($"{paths.Folder} is a copy of {original.Folder}, whose data is in a storage pool and was not copied; "
-                + "to get a second cluster, use ./redoubt snapshot restore.");
+            throw new CliException(
+                $"{paths.Folder} is a copy of {original.Folder}, whose data is in a storage pool and was not copied",
+                "to get a second cluster, use ./redoubt snapshot restore.");
         }
 
         return others;

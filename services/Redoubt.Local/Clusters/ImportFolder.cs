@@ -53,7 +53,7 @@ internal sealed class ImportFolder(ClusterPaths paths)
         }
         catch (JsonException e)
         {
-            throw new CliException($"{file} is damaged ({e.Message.TrimEnd('.')}); fix or delete it.");
+            throw new CliException($"{file} is damaged ({e.Message.TrimEnd('.')})", "fix or delete it.");
         }
     }
 

@@ -72,7 +72,7 @@ internal sealed record InPlaceRecord(int Format, string Name, Guid Replaces, str
             return !File.Exists(file) ? null : JsonSerializer.Deserialize(File.ReadAllText(file), FileJson.Indented.InPlaceRecord) switch
             {
                 { Format: CurrentFormat, Name: not null, Kept: not null } record => record,
-                { Format: > CurrentFormat } => throw new CliException($"{file} is of a newer release; finish the restore with that one."),
+                { Format: > CurrentFormat } => throw new CliException($"{file} is of a newer release", "finish the restore with that one."),
                 _ => throw new JsonException("a member is missing"),
             };
         }
@@ -82,7 +82,8 @@ internal sealed record InPlaceRecord(int Format, string Name, Guid Replaces, str
         }
         catch (JsonException e)
         {
-            throw new CliException($"{file} is damaged ({e.Message.TrimEnd('.')}); fix it, or delete it to give the in-place restore up.");
+            throw new CliException(
+                $"{file} is damaged ({e.Message.TrimEnd('.')})", "fix it, or delete it to give the in-place restore up.");
         }
     }
 }

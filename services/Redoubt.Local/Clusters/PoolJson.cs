@@ -28,7 +28,7 @@ internal sealed partial class PoolJson : JsonSerializerContext
         }
         catch (JsonException e)
         {
-            throw new CliException($"{path} is damaged ({e.Message}); fix it, or put a copy of it back.");
+            throw new CliException($"{path} is damaged ({e.Message})", "fix it, or put a copy of it back.");
         }
     }
 

@@ -67,7 +67,9 @@ internal static class RestoreFiles
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TlsFilesException)
         {
-            throw new CliException($"The certificate authority of {spec.Name} cannot be used ({e.Message.TrimEnd('.')}); run this as the user who ran ./redoubt up");
+            throw new CliException(
+                $"The certificate authority of {spec.Name} cannot be used ({e.Message.TrimEnd('.')})",
+                "run this as the user who ran ./redoubt up");
         }
     }
 

@@ -79,7 +79,7 @@ internal static class StreamDestination
         if (EntryIn(paths, folder) is { } entry
             && (entry == "." || ClusterFolder.IsReserved(entry) || Resolve(folder) == Resolve(paths.Events)))
         {
-            throw CliException.Usage($"The cluster keeps its own files in {folder}; choose another folder with --to.");
+            throw CliException.Usage($"The cluster keeps its own files in {folder}", "choose another folder with --to.");
         }
 
         if (File.Exists(Path.Combine(folder, LengthsFile)))

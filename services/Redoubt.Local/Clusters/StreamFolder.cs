@@ -51,7 +51,7 @@ internal sealed class StreamFolder(ClusterPaths paths)
         catch (JsonException e)
         {
             throw new CliException(
-                $"{file} is damaged ({e.Message.TrimEnd('.')}); fix it and start the cluster again, or delete the stream.");
+                $"{file} is damaged ({e.Message.TrimEnd('.')})", "fix it and start the cluster again, or delete the stream.");
         }
     }
 

@@ -120,8 +120,10 @@ internal sealed class LocalPeer(ClusterHost host)
 
             if (clock.Elapsed > OrderTimeout || hasCallerLeft?.Invoke() == true)
             {
-                throw new CliException($"{Name} has not finished its change ({report?.Peer?.Describe() ?? "it does not answer"}). "
-                    + $"A term that has begun stays; see ./redoubt status {host.Options}");
+                throw new CliException(
+                    $"{Name} has not finished its change ({report?.Peer?.Describe() ?? "it does not answer"}). "
+                    + "A term that has begun stays",
+                    $"see ./redoubt status {host.Options}");
             }
         }
     }

@@ -161,8 +161,9 @@ internal sealed class LocalImport(ClusterHost host, CancellationToken stop)
                 var present = _folder.Uri is { } text ? Conninfo.Parse(text) : server;
                 if (!IsSame(order, wanted) || (present.Host, present.Port) != (server.Host, server.Port))
                 {
-                    throw new CliException($"{host.Spec.Name} has an unfinished {status.Title()}; "
-                        + $"finish it, or run ./redoubt import cancel {host.Options}");
+                    throw new CliException(
+                        $"{host.Spec.Name} has an unfinished {status.Title()}",
+                        $"finish it, or run ./redoubt import cancel {host.Options}");
                 }
 
                 // The command repeats the unfinished import. A new --skip counts as a new request, so it does not retry a refused cutover.
@@ -245,7 +246,7 @@ internal sealed class LocalImport(ClusterHost host, CancellationToken stop)
     {
         string own = $"127.0.0.1:{host.Primary.Is.Environment[Variables.Port]}";
         return wanted.ClusterAddress ?? (IsLocal(server) ? own : throw CliException.Usage(
-            $"{server.Host} must connect to {host.Spec.Name}, which listens only on {own}; "
-            + "forward a port to it, and name that with --address HOST:PORT."));
+            $"{server.Host} must connect to {host.Spec.Name}, which listens only on {own}",
+            "forward a port to it, and name that with --address HOST:PORT."));
     }
 }

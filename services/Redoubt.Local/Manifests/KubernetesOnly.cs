@@ -49,7 +49,8 @@ internal static class KubernetesOnly
         if (manifest.Others.FirstOrDefault(other => Kinds.ContainsKey(other.Split(' ')[0])) is { } other)
         {
             throw CliException.Usage(
-                $"{manifest.File}: a local cluster does not apply {other}; remove it from the file, "
+                $"{manifest.File}: a local cluster does not apply {other}",
+                "remove it from the file, "
                 + $"and {Kinds[other.Split(' ')[0]]} when the cluster runs.");
         }
 

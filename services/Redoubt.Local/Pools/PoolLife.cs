@@ -103,7 +103,9 @@ internal sealed class PoolLife(PoolPaths paths, CancellationToken cancellation)
             .Select(id => status.Tenants.FirstOrDefault(tenant => tenant.Volume == id.Volume)?.Cluster ?? $"volume {id.Volume}");
         if (string.Join(", ", names.Distinct().Order(StringComparer.Ordinal)) is [_, ..] tenants)
         {
-            throw new CliException($"The storage pool {status.Name} has the data of {tenants}; destroy those clusters, or move them out "
+            throw new CliException(
+                $"The storage pool {status.Name} has the data of {tenants}",
+                "destroy those clusters, or move them out "
                 + "with ./redoubt up --storage-pool none. --force deletes their data too.");
         }
     }

@@ -72,8 +72,9 @@ internal static class TableCheck
             await using var rows = await leaves.ExecuteReaderAsync(cancellation);
             if (!rows.HasRows)
             {
-                throw new CliException($"The table {Shown(table)} does not exist in the database {UserText.Quote(stream.Database)}; "
-                    + "correct --tables or --database. A name with capital letters needs double quotes, as in SQL.");
+                throw new CliException(
+                    $"The table {Shown(table)} does not exist in the database {UserText.Quote(stream.Database)}",
+                    "correct --tables or --database. A name with capital letters needs double quotes, as in SQL.");
             }
 
             while (await rows.ReadAsync(cancellation) && !await rows.IsDBNullAsync(0, cancellation))

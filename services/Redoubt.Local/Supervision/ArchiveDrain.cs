@@ -84,7 +84,9 @@ internal static class ArchiveDrain
             if (store is FolderStore
                 && !(await store.FoldersAsync(cancellation)).Any(name => Guid.TryParse(name, out var id) && spec.Has(id)))
             {
-                throw new CliException($"{spec.Name} is not deleted, because its archive is missing from {spec.Archive}; mount that disk "
+                throw new CliException(
+                    $"{spec.Name} is not deleted, because its archive is missing from {spec.Archive}",
+                    "mount that disk "
                     + "and repeat the command. To write a new archive there first: "
                     + $"./redoubt up {paths.Options(spec.Name)} --archive {UserText.ShellWord(spec.Archive!)} --detach");
             }

@@ -28,8 +28,8 @@ internal static class ClusterStop
         {
             string other = needing[0];
             throw new CliException(
-                $"{string.Join(", ", needing)} still cop{(needing.Count == 1 ? "ies" : "y")} pages from {spec.Name}: "
-                + $"wait until ./redoubt status {RestoreFiles.FolderOf(paths, other).Options(other)} no longer reports copying, "
+                $"{string.Join(", ", needing)} still cop{(needing.Count == 1 ? "ies" : "y")} pages from {spec.Name}",
+                $"wait until ./redoubt status {RestoreFiles.FolderOf(paths, other).Options(other)} no longer reports copying, "
                 + $"or destroy {other} first; --force destroys {spec.Name} anyway.");
         }
 
@@ -41,8 +41,9 @@ internal static class ClusterStop
 
         if (spec is not null && !force && KeptDisks.Absent(paths, spec) is [_, ..] absent)
         {
-            throw new CliException($"{spec.Name} is not deleted, because its data is missing from {string.Join(", ", absent)}; "
-                + "mount the disk and repeat the command, or add --force to leave whatever is on that disk.");
+            throw new CliException(
+                $"{spec.Name} is not deleted, because its data is missing from {string.Join(", ", absent)}",
+                "mount the disk and repeat the command, or add --force to leave whatever is on that disk.");
         }
 
         bool isClean = !destroy || await ImportAtStop.CancelAsync(paths, spec, cancellation);

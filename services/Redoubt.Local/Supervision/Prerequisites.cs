@@ -23,7 +23,9 @@ internal static class Prerequisites
 
         if (ArchiveDisk.Unmounted(spec) is { } mountPoint)
         {
-            throw new CliException($"The archive of {spec.Name} is on the disk at {mountPoint}, which is not mounted; mount it and repeat "
+            throw new CliException(
+                $"The archive of {spec.Name} is on the disk at {mountPoint}, which is not mounted",
+                "mount it and repeat "
                 + $"the command. To give that archive up, run \"./redoubt up {paths.Options(spec.Name)} --archive none --detach\".");
         }
 
@@ -50,8 +52,9 @@ internal static class Prerequisites
                 string[] test = [.. account.Prefix(), "test", "-x", folder];
                 if ((await Tool.RunAsync(test[0], test[1..], cancellation: cancellation)).ExitCode != 0)
                 {
-                    throw new CliException($"PostgreSQL runs as {account.Name}, who cannot enter {folder}; "
-                        + "choose a folder that every user can enter with --dir, or set REDOUBT_HOME to one.");
+                    throw new CliException(
+                        $"PostgreSQL runs as {account.Name}, who cannot enter {folder}",
+                        "choose a folder that every user can enter with --dir, or set REDOUBT_HOME to one.");
                 }
             }
         }

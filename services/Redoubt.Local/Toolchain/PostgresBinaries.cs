@@ -32,6 +32,7 @@ public static class PostgresBinaries
 
     /// <inheritdoc cref="FindClient"/>
     public static string RequireClient(string program, int major = 17) => FindClient(program, major) ?? throw new CliException(
-        $"{program} is not installed; install PostgreSQL {major} with its client programs, "
+        $"{program} is not installed",
+        $"install PostgreSQL {major} with its client programs, "
         + $"or install micromamba and run ./redoubt bindir --postgres {Math.Min(major, PostgresFolders.FirstPreview - 1)}.");
 }

@@ -25,7 +25,8 @@ internal static class BranchRehearsal
 
         progress.Report($"Upgrading the branch {name} to PostgreSQL {result.To}, while {host.Spec.Name} serves");
         var starting = host.Branches.HandleAsync(new BranchRequest(BranchVerb.Start, name));
-        _ = await Polling.UntilAsync(() => starting.IsCompleted || progress.IsCancelled, PollInterval, MajorUpgrade.RehearsalDeadline, stop);
+        bool HasEnded() => starting.IsCompleted || progress.IsCancelled;
+        _ = await Polling.UntilAsync(HasEnded, PollInterval, MajorUpgrade.RehearsalDeadline, stop);
 
         var compute = host.Branches.Computes.Of(made.Branches[0].Volume);
         try

@@ -43,7 +43,8 @@ internal sealed class CatalogDigest
                 (null, _) => new CatalogChange(name, CatalogChange.Created),
                 (_, null) => new CatalogChange(name, CatalogChange.Dropped),
                 var (then, now) when then.Hash != now.Hash => new CatalogChange(name, CatalogChange.Changed),
-                var (then, now) when then.File != now.File && then.Columns != now.Columns => new CatalogChange(name, CatalogChange.Rewritten),
+                var (then, now) when then.File != now.File && then.Columns != now.Columns =>
+                    new CatalogChange(name, CatalogChange.Rewritten),
                 _ => null,
             })
             .OfType<CatalogChange>(),

@@ -270,7 +270,7 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         if (verifier.Report.Faults > 0)
         {
             lines.ForEach(say);
-            throw new CliException($"The cluster has {verifier.Report.Faults} mismatches and other faults; report this as a bug.");
+            throw new CliException($"The cluster has {verifier.Report.Faults} mismatches and other faults", "report this as a bug.");
         }
     }
 
@@ -348,6 +348,6 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
             await Task.Delay(50, cancellation);
         }
 
-        throw new CliException($"The cluster was not ready within two minutes; see {paths.Logs}.");
+        throw new CliException("The cluster was not ready within two minutes", $"see {paths.Logs}.");
     }
 }

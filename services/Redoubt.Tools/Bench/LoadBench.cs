@@ -66,7 +66,7 @@ internal sealed class LoadBench(BenchRun run) : Measurement(run)
         string bin = await PostgresBinaries.EnsureAsync(Options.Postgres, cancellation: Cancellation);
         if (compression is not null && WalCompressors.OrOff(compression, bin) != compression)
         {
-            throw new CliException($"The PostgreSQL in {bin} is built without {compression}; use off or pglz.", CliException.WrongUsage);
+            throw CliException.Usage($"The PostgreSQL in {bin} is built without {compression}", "use off or pglz.");
         }
 
         var sides = memory is null ? (Redoubt: Options, Stock: Options.ReusingWalFiles) : AgainstThreeServers.SidesOf(Options, memory);

@@ -29,7 +29,7 @@ internal abstract class Measurement(BenchRun run)
     {
         if (!condition)
         {
-            throw new CliException($"{otherwise}; report this as a bug.");
+            throw new CliException(otherwise, "report this as a bug.");
         }
     }
 
@@ -39,7 +39,7 @@ internal abstract class Measurement(BenchRun run)
         long free = NativeFile.Room(RepositoryLayout.Home).Free >> 20;
         if (free < mib)
         {
-            throw new CliException($"The benchmark needs {mib} MiB, and {RepositoryLayout.Home} has {free} MiB free; lower {options}.");
+            throw new CliException($"The benchmark needs {mib} MiB, and {RepositoryLayout.Home} has {free} MiB free", $"lower {options}.");
         }
     }
 

@@ -129,7 +129,7 @@ internal sealed partial class PgBench
         // pgbench counts these and goes on.
         if (Failed().Match(output) is { Success: true } failed)
         {
-            throw new CliException($"{failed.Groups[1]} transactions met a deadlock or a serialization failure; report this as a bug.");
+            throw new CliException($"{failed.Groups[1]} transactions met a deadlock or a serialization failure", "report this as a bug.");
         }
 
         return Parse(output);

@@ -121,7 +121,7 @@ internal sealed class StorageCopies(BenchCluster cluster)
     {
         if (clock.Elapsed > Deadline)
         {
-            throw new CliException($"The storage copies did not {what} within ten minutes; see {cluster.Paths.Logs}.");
+            throw new CliException($"The storage copies did not {what} within ten minutes", $"see {cluster.Paths.Logs}.");
         }
     }
 }

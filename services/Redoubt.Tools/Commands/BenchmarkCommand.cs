@@ -137,7 +137,7 @@ internal sealed class BenchmarkCommand : Command
 
         if (copies < _benchmark.CopiesForZoneDelay)
         {
-            throw CliException.Usage("With one copy nothing leaves the primary's zone; use --zone-delay with --copies 3 or 6.");
+            throw CliException.Usage("With one copy nothing leaves the primary's zone", "use --zone-delay with --copies 3 or 6.");
         }
 
         return new ZoneNetwork(delay);

@@ -85,7 +85,7 @@ internal sealed class TestSession(TestTier tier, string[] filters, (int Number, 
         if (classes.Count == 0)
         {
             Console.WriteLine(TestReport.Counts([]));
-            throw new CliException($"No test is selected; check --filter and --shard{(tier == TestTier.Soak ? "" : ", or add --soak")}.");
+            throw new CliException("No test is selected", $"check --filter and --shard{(tier == TestTier.Soak ? "" : ", or add --soak")}.");
         }
 
         return named.FindAll(test => classes.Contains(test.Class));

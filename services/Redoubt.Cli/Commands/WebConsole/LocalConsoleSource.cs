@@ -68,7 +68,8 @@ internal sealed class LocalConsoleSource(ClusterPaths paths, string name) : ICon
         }
         catch (Exception e) when (CliException.Foreseen(e) is { } failure)
         {
-            throw new CliException(CommandName.AsTyped(failure.Message));
+            throw new CliException(
+                CommandName.AsTyped(failure.Cause), failure.Advice is { } advice ? CommandName.AsTyped(advice) : null, failure.Code);
         }
     }
 }

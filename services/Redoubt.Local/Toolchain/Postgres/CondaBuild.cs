@@ -18,8 +18,9 @@ internal static class CondaBuild
         var result = await PostgresSource.TryRunAsync(micromamba, arguments, cancellation);
         if (result.ExitCode != 0)
         {
-            throw new CliException($"micromamba could not install PostgreSQL {major} from conda-forge ({Reason(result)}); "
-                + $"fix that, install PostgreSQL {major}, or set REDOUBT_PG_BIN.");
+            throw new CliException(
+                $"micromamba could not install PostgreSQL {major} from conda-forge ({Reason(result)})",
+                $"fix that, install PostgreSQL {major}, or set REDOUBT_PG_BIN.");
         }
     }
 

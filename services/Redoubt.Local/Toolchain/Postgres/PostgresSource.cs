@@ -18,8 +18,10 @@ internal sealed class PostgresSource(PostgresFolders folders, int major, NpmPack
         if (folders.Chosen(major) is var (variable, chosen))
         {
             int found = await MajorOfAsync(chosen, [], cancellation);
-            return found == major ? chosen : throw new CliException($"{variable} is {chosen}, which holds PostgreSQL {found}, "
-                + $"but {major} is wanted; ask for it with --postgres {found} or name another folder.");
+            return found == major ? chosen : throw new CliException(
+                $"{variable} is {chosen}, which holds PostgreSQL {found}, "
+                + $"but {major} is wanted",
+                $"ask for it with --postgres {found} or name another folder.");
         }
 
         return await FindInstalledAsync(cancellation) ?? folders.Conda(major).Bin ?? await DownloadAsync(cancellation);

@@ -83,7 +83,7 @@ internal sealed class CreationBench(BenchRun run, int mib, int rounds)
         int fitting = candidates.FirstOrDefault(copies => copies <= Options.Copies && NeededMiB(copies) < freeMiB);
         return fitting > 0
             ? fitting
-            : throw new CliException($"{mib} MiB do not fit the {freeMiB} MiB that are free in {RepositoryLayout.Home}; lower --mb.");
+            : throw new CliException($"{mib} MiB do not fit the {freeMiB} MiB that are free in {RepositoryLayout.Home}", "lower --mb.");
 
         long NeededMiB(int copies) => ((long)mib * ((copies * DiskPerCopy) + 1)) + (3 * CacheMiB);
     }

@@ -32,7 +32,7 @@ internal sealed class ColdBench(BenchRun run) : Measurement(run.With("shared_buf
     {
         if (Run.Parts is [Scan] && Run.IsGiven(Seconds))
         {
-            throw CliException.Usage("A scan takes as long as it takes; leave out --seconds, and set its size with --mb.");
+            throw CliException.Usage("A scan takes as long as it takes", "leave out --seconds, and set its size with --mb.");
         }
 
         await using var cluster = await StartRedoubtAsync();

@@ -51,6 +51,6 @@ internal sealed class ColdScan(BenchRun run, BenchCluster cluster, AccountsTable
         long rows = (long)(await scan.ExecuteScalarAsync(Cancellation))!;
         var cost = await end();
         long loaded = accounts.Scale * AccountsTable.RowsOfScale;
-        return rows == loaded ? cost : throw new CliException($"The scan found {rows} of {loaded} rows; report this as a bug.");
+        return rows == loaded ? cost : throw new CliException($"The scan found {rows} of {loaded} rows", "report this as a bug.");
     }
 }

@@ -30,7 +30,7 @@ internal sealed class RandomReads(BenchRun run, BenchCluster cluster, AccountsTa
         var coldAlone = await ReadAsync(1, evictedFirst: 0);
         if (cold.Cost.Pages.Misses == 0 || coldAlone.Cost.Pages.Misses == 0)
         {
-            throw new CliException("No read missed the cache, so a miss cannot be measured; use a larger --seconds.");
+            throw new CliException("No read missed the cache, so a miss cannot be measured", "use a larger --seconds.");
         }
 
         AddThroughput(cold, warm);

@@ -43,6 +43,6 @@ internal sealed record ReadTurn(double Transactions, double Seconds, ReadCost Co
             last = progress.AtSeconds;
         }
 
-        throw new CliException($"The reads reached no steady state within {MostLeadInSeconds} s; use a smaller --mb.");
+        throw new CliException($"The reads reached no steady state within {MostLeadInSeconds} s", "use a smaller --mb.");
     }
 }

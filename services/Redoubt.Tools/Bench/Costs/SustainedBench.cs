@@ -87,7 +87,7 @@ internal sealed class SustainedBench(BenchRun run, MemoryBudget memory, int[] cl
         side.Disks.Unthrottle();
         if (await workload.ViolationsAsync() is [_, ..] violations)
         {
-            throw new CliException($"After the run, {side.Name} violates {string.Join(", ", violations)}; report this as a bug.");
+            throw new CliException($"After the run, {side.Name} violates {string.Join(", ", violations)}", "report this as a bug.");
         }
 
         return result;

@@ -29,7 +29,7 @@ internal sealed partial class Sysbench(string connectionString, string test, int
         var found = Figures().Match(
             await InvokeAsync($"--threads={clients}", $"--time={seconds}", $"--rate={rate}", "--percentile=99", "run"));
         return found.Success && Number(1) > 0 ? new WorkloadRun(Number(1), Number(2), Number(3))
-            : throw new CliException("sysbench has finished no transaction; raise --seconds.");
+            : throw new CliException("sysbench has finished no transaction", "raise --seconds.");
 
         double Number(int group) => double.Parse(found.Groups[group].ValueSpan, CultureInfo.InvariantCulture);
     }

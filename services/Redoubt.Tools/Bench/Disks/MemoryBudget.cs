@@ -42,7 +42,7 @@ internal sealed record MemoryBudget(int RedoubtPercent, int StockPercent)
         // A restarted server would run outside its cgroup, so the process ids must be the same as before.
         if (!(await side.ProcessesAsync()).Select(server => server.Pid).SequenceEqual(servers.Select(server => server.Pid)))
         {
-            throw new CliException($"A server of {side.Name} has restarted, and so has escaped its limits; repeat the run.");
+            throw new CliException($"A server of {side.Name} has restarted, and so has escaped its limits", "repeat the run.");
         }
 
         return result;

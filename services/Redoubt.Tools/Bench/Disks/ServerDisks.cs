@@ -13,7 +13,7 @@ internal sealed class ServerDisks(DiskLimits? limits) : IAsyncDisposable
     {
         if (!Environment.IsPrivilegedProcess)
         {
-            throw new CliException("This benchmark gives each server a loop device; run it as root.");
+            throw new CliException("This benchmark gives each server a loop device", "run it as root.");
         }
     }
 

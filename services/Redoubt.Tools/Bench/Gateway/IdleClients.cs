@@ -44,7 +44,7 @@ internal sealed class IdleClients : IAsyncDisposable
         catch (NpgsqlException e)
         {
             throw new CliException(
-                $"Only {_open.Count} of {count} connections could be opened ({e.Message}); raise ulimit -Hn, or lower --connections.");
+                $"Only {_open.Count} of {count} connections could be opened ({e.Message})", "raise ulimit -Hn, or lower --connections.");
         }
     }
 

@@ -45,7 +45,7 @@ internal sealed partial class IdleCost(BenchRun run, BenchCluster cluster) : Mea
     {
         long* time = stackalloc long[2];
         return GetCpuClock(pid, out int clock) == 0 && GetTime(clock, time) == 0 ? time[0] + (time[1] / 1e9)
-            : throw new CliException($"Process {pid} ended during the measurement; see the cluster's logs.");
+            : throw new CliException($"Process {pid} ended during the measurement", "see the cluster's logs.");
     }
 
     [LibraryImport("libc", EntryPoint = "clock_getcpuclockid")]

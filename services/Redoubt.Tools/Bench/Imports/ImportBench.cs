@@ -117,7 +117,7 @@ internal sealed class ImportBench(BenchRun run) : Measurement(run.With("wal_leve
             && await QueryAsync<long>(target, History) == await QueryAsync<long>(fenced, History);
         return isComplete
             ? new Figures(copySeconds, (await pause).TotalSeconds, cutoverSeconds)
-            : throw new CliException("The cluster lacks a row that the source has acknowledged; please report it.");
+            : throw new CliException("The cluster lacks a row that the source has acknowledged", "please report it.");
     }
 
     private sealed record Figures(double CopySeconds, double PauseSeconds, double CutoverSeconds);

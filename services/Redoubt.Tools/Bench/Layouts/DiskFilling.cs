@@ -46,7 +46,7 @@ internal sealed record DiskFilling(double DataMiB, double PageMiB, double FreeMi
         if (disks.MinBy(disk => disk?.Free) is not { } fullest || fullest.Free > fullest.Total / 2)
         {
             throw new CliException(
-                $"The load ended before storage was full ({refusal.MessageText}); free space for {cluster.Paths.Folder}.");
+                $"The load ended before storage was full ({refusal.MessageText})", $"free space for {cluster.Paths.Folder}.");
         }
 
         const double MiB = 1 << 20;

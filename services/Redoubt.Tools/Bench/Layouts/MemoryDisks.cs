@@ -41,7 +41,7 @@ internal sealed class MemoryDisks : IAsyncDisposable
             {
                 Directory.Delete(folder);
                 await disks.DisposeAsync();
-                throw new CliException($"no tmpfs can be mounted ({result.LastLine.TrimEnd('.')}); run it as root.");
+                throw new CliException($"no tmpfs can be mounted ({result.LastLine.TrimEnd('.')})", "run it as root.");
             }
 
             disks._folders.Add(folder);

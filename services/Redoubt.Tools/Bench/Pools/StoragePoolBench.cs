@@ -33,7 +33,7 @@ internal sealed class StoragePoolBench(BenchRun run) : Measurement(run)
     {
         if (Options.WithoutTls)
         {
-            throw new CliException("A storage pool needs TLS; leave --tls off out.", CliException.WrongUsage);
+            throw CliException.Usage("A storage pool needs TLS", "leave --tls off out.");
         }
 
         int databases = Value(Databases);

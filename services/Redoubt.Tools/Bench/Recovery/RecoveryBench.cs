@@ -84,7 +84,7 @@ internal sealed class RecoveryBench(BenchRun run) : Measurement(run)
 
         if (Run.IsGiven(Sizes))
         {
-            throw new CliException("--log and --mb both choose the amounts of WAL; give one.", CliException.WrongUsage);
+            throw CliException.Usage("--log and --mb both choose the amounts of WAL", "give one.");
         }
 
         int most = Value(Log);

@@ -46,7 +46,7 @@ internal sealed class ReplicaBench(BenchRun run) : Measurement(run)
         int[] scales = Value(Scales), rates = Value(Rates);
         if (Run.Parts is [New] && ((Run.IsGiven(Scales) && scales.Length > 1) || (Run.IsGiven(Rates) && rates.Length > 1)))
         {
-            throw new CliException($"--part {New} measures one replica; give one --scale and one --rate.", CliException.WrongUsage);
+            throw CliException.Usage($"--part {New} measures one replica", "give one --scale and one --rate.");
         }
 
         return RunPartsAsync(

@@ -88,7 +88,7 @@ internal sealed class BenchStream(BenchCluster cluster) : IAsyncDisposable
         long events = CountEvents(from, CommittedBytes());
         if (events != rows)
         {
-            throw new CliException($"The stream published {events} events for {rows} rows; report this as a bug.");
+            throw new CliException($"The stream published {events} events for {rows} rows", "report this as a bug.");
         }
     }
 

@@ -63,8 +63,10 @@ internal sealed class PrimaryCostBench(BenchRun run, int rounds) : Measurement(r
         long events = (await stream.StatusAsync(Cancellation)).Events - eventsBefore;
         if (events != 4 * sides[2].Transactions || baseline.WrittenBytes() == 0)
         {
-            throw new CliException($"The stream published {events} events for {sides[2].Transactions} transactions, "
-                + $"and {RecvLogical.Program} {baseline.WrittenBytes()} bytes; report this as a bug.");
+            throw new CliException(
+                $"The stream published {events} events for {sides[2].Transactions} transactions, "
+                + $"and {RecvLogical.Program} {baseline.WrittenBytes()} bytes",
+                "report this as a bug.");
         }
 
         foreach (var (side, cost) in sides.Zip(costs).Skip(1))

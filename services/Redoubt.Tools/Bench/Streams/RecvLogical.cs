@@ -48,7 +48,7 @@ internal sealed class RecvLogical : IDisposable
                 + $"'proto_version', '1', 'publication_names', '{Publication}')",
             cancellation);
         return held[0] == inserts ? held[1]
-            : throw new CliException($"The baseline's slot holds {held[0]} inserts for {inserts} rows; report this as a bug.");
+            : throw new CliException($"The baseline's slot holds {held[0]} inserts for {inserts} rows", "report this as a bug.");
     }
 
     /// <summary>What it has written to its file, by the kernel's count, which leaves out <c>send</c>.</summary>

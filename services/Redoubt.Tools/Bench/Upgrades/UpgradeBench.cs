@@ -37,7 +37,7 @@ internal sealed class UpgradeBench(BenchRun run) : Measurement(run)
         if (!File.Exists(Path.Combine(bin, "pg_upgrade")))
         {
             throw new CliException(
-                $"PostgreSQL {Target} in {bin} has no pg_upgrade; name a build that has it with REDOUBT_PG_BIN_{Target}.");
+                $"PostgreSQL {Target} in {bin} has no pg_upgrade", $"name a build that has it with REDOUBT_PG_BIN_{Target}.");
         }
 
         foreach (int mib in Value(Sizes))
