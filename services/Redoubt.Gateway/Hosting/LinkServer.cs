@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
@@ -207,8 +208,11 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
         }
 
         // A login that has its backend becomes a session first, and is drained with the others.
-        var timeout = TimeSpan.FromMilliseconds(Math.Min(MaxLoginWaitMs, request.DeadlineMs / 2));
-        _ = await Polling.UntilAsync(() => route.LoggingIn <= 0, TimeSpan.FromMilliseconds(1), timeout, cancellation);
+        var waited = Stopwatch.StartNew();
+        while (route.LoggingIn > 0 && waited.ElapsedMilliseconds < Math.Min(MaxLoginWaitMs, request.DeadlineMs / 2))
+        {
+            await Task.Delay(1, cancellation);
+        }
 
         int late = route.LoggingIn;
         var rest = request with { DeadlineMs = Math.Max(0, request.DeadlineMs - (int)waited.ElapsedMilliseconds) };
