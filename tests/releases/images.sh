@@ -12,6 +12,10 @@ if [ ! -d "$release/images" ]; then
   work=$release/images.work
   mkdir -p "$work/archives"
   [ ! -d "$home/tools" ] || ln -sfn "$(realpath "$home/tools")" "$work/tools"
+
+  # build.sh has built the release for today's .NET, so its images need that runtime instead of the one that it names.
+  dotnet=$(dotnet --version)
+  sed -i -E "/AspNetCore.App/s/grep '\^[0-9]+/grep '^${dotnet%%.*}/" "$release/source/images/rootfs.sh"
   env -u REDOUBT_ROOT -u REDOUBT_PUBLISHED REDOUBT_HOME="$work" REDOUBT_IMAGE_BUILD=development DOTNET_TieredPGO=0 \
     "$release/source/images/rootfs.sh" "$work/folders" 17 >"$release/images.log" 2>&1 ||
     fail "The images of release $1 cannot be made; see $release/images.log"
