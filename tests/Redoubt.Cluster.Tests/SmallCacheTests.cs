@@ -188,6 +188,39 @@ public sealed class SmallCacheTests
     }
 
     [Fact]
+    public async Task Pages_are_evicted_for_the_WAL_that_a_start_fetches()
+    {
+        SmallDisks.RequireMounts();
+        using var disk = new SmallDisks(128, "compute");
+        string data = "";
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, prepare: paths =>
+        {
+            disk.Mount(paths);
+            data = Path.Combine(paths.Process("compute"), "pgdata");
+        });
+        await cluster.ExecuteAsync(
+            "CREATE TABLE t WITH (fillfactor = 10, autovacuum_enabled = off) AS SELECT repeat('t', 500) FROM generate_series(1, 20000)");
+
+        // A start keeps the pages of the run before only if that has started on a full disk too.
+        await cluster.DrillAsync("kill", "compute");
+        await cluster.ExecuteAsync("SELECT count(*) FROM t; SELECT pg_switch_wal()");
+        await cluster.ExecuteAsync("CHECKPOINT");
+        await cluster.WriteLogAsync(15);
+        await cluster.ExecuteAsync("CREATE TABLE flushed ()");
+
+        // With the old WAL deleted, the next start finds so much free that it evicts nothing, but too little for the WAL and the reserve.
+        _ = ProcessTree.Pause((await cluster.StatusAsync()).Processes.Single(p => p.Role == "primary").Pid!.Value);
+        string earlier = Path.Combine(data, "pg_wal", ".earlier");
+        File.Delete(earlier);
+        await File.WriteAllBytesAsync(Path.Combine(data, "..", "other"), new byte[Math.Max(0, NativeFile.Room(data).Free - (5 << 20))]);
+        await cluster.DrillAsync("kill", "compute");
+        bool HasFailed() => cluster.LogOf("compute").Contains("cannot get WAL before", StringComparison.Ordinal);
+        await TestCluster.UntilAsync(() => Task.FromResult(HasFailed() || File.Exists(earlier)), "the earlier WAL");
+        Assert.False(HasFailed(), cluster.LogOf("compute"));
+        Assert.InRange(NativeFile.Room(data).Free, 4 << 20, long.MaxValue);
+    }
+
+    [Fact]
     public async Task An_index_that_is_logged_after_its_build_fails_alone_when_it_outgrows_the_disk()
     {
         SmallDisks.RequireMounts();

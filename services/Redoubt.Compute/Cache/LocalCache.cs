@@ -134,6 +134,21 @@ internal sealed class LocalCache : IDisposable
         return since > 0 && since <= _readPoint() ? 0 : since;
     }
 
+    /// <summary>Takes room for a file that the agent writes, unless there is none or the cache is closed.</summary>
+    /// <param name="bytes">Much less than the reserve, which covers them until pages are evicted.</param>
+    public bool TryTakeRoom(int bytes)
+    {
+        if (!_shared.TryEnter())
+        {
+            return false;
+        }
+
+        bool hasRoom = Page.Room > 0;
+        Page.TakeRoom(hasRoom ? bytes : 0); // either way it wakes the evictor when room is short
+        _shared.Exit();
+        return hasRoom;
+    }
+
     /// <summary>For one thread that puts pages into the files. It may outlive the cache, and then does nothing.</summary>
     public HoleFiller NewFiller(PageFetcher fetcher) => new(_shared, fetcher);
 

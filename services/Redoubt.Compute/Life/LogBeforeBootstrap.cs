@@ -22,9 +22,14 @@ internal sealed class LogBeforeBootstrap(EarlierLog log, ControlState control, L
     private static readonly TimeSpan AfterTheStart = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LongestRetry = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RoomInterval = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan RoomTimeout = TimeSpan.FromSeconds(30);
     private readonly CancellationTokenSource _ending = new();
     private readonly Lsn _page = WalAddress.PageStart(first);
     private Task _keeping = Task.CompletedTask;
+
+    /// <summary>Takes bytes from the disk's budget; false while it has none.</summary>
+    public required Func<int, bool> TryTakeRoom { get; init; }
 
     /// <summary>Puts the earlier log on the checkpoint's page.</summary>
     public async Task FillPageAsync(CancellationToken cancellationToken)
@@ -63,14 +68,23 @@ internal sealed class LogBeforeBootstrap(EarlierLog log, ControlState control, L
 
         if (isLast)
         {
-            directory.WriteEarlierLog(from, found.Span[..(int)Math.Min((ulong)found.Length, _page > from ? _page - from : 0)]);
+            int length = (int)Math.Min((ulong)found.Length, _page > from ? _page - from : 0);
+            await directory.WriteEarlierLogAsync(from, found.Span[..length], TakeRoomAsync).ConfigureAwait(false);
         }
         else
         {
-            directory.WriteLogFile(from, found.Span, control);
+            await directory.WriteLogFileAsync(from, found.Span, control, TakeRoomAsync).ConfigureAwait(false);
         }
 
         return true;
+    }
+
+    private async Task TakeRoomAsync(int bytes)
+    {
+        if (!await Polling.UntilAsync(() => TryTakeRoom(bytes), RoomInterval, RoomTimeout, _ending.Token).ConfigureAwait(false))
+        {
+            throw new IOException("the compute's disk is full, and nothing can be evicted");
+        }
     }
 
     /// <summary>Begins to get what is before that page, and older files; PostgreSQL starts meanwhile, and who asks for it earlier waits.</summary>

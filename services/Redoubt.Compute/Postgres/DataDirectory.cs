@@ -343,27 +343,56 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
     /// <summary>Writes the file from which pgshim answers reads of log from before the bootstrap, whole or not at all.</summary>
     /// <param name="from">Start of the first page that there is; those before are zeros, which pgshim gives to nobody.</param>
     /// <param name="log">From there on.</param>
-    public void WriteEarlierLog(Lsn from, ReadOnlySpan<byte> log) => WriteLog(EarlierLog, from, log);
+    /// <param name="takeRoom">Waits for so many bytes of the disk's budget, and takes them.</param>
+    public Task WriteEarlierLogAsync(Lsn from, ReadOnlySpan<byte> log, Func<int, Task> takeRoom) =>
+        WriteInPiecesAsync(EarlierLog, LogFile(from, log), takeRoom);
 
     /// <summary>Writes a log file from before the bootstrap, whole or not at all.</summary>
-    /// <param name="from">As for <see cref="WriteEarlierLog"/>.</param>
+    /// <param name="from">As for <see cref="WriteEarlierLogAsync"/>.</param>
     /// <param name="log">From there to its end.</param>
     /// <param name="control">Timeline and system.</param>
-    public void WriteLogFile(Lsn from, ReadOnlySpan<byte> log, ControlState control)
+    /// <param name="takeRoom">As for <see cref="WriteEarlierLogAsync"/>.</param>
+    public Task WriteLogFileAsync(Lsn from, ReadOnlySpan<byte> log, ControlState control, Func<int, Task> takeRoom)
     {
         // PostgreSQL looks at the header of a file's first page before it reads any other.
         var first = new LogImage(version, control.Timeline, control.SystemIdentifier, WalAddress.SegmentStart(from));
         first.FillTo(WalAddress.SegmentStart(from) + (from == WalAddress.SegmentStart(from) ? 0UL : WalAddress.PageSize));
-        WriteLog($"pg_wal/{WalAddress.SegmentFileName(control.Timeline, from)}", from, log, first.Bytes.Span);
+        string path = $"pg_wal/{WalAddress.SegmentFileName(control.Timeline, from)}";
+        return WriteInPiecesAsync(path, LogFile(from, log, first.Bytes.Span), takeRoom);
     }
 
-    private void WriteLog(string path, Lsn from, ReadOnlySpan<byte> log, ReadOnlySpan<byte> firstPage = default)
+    private static byte[] LogFile(Lsn from, ReadOnlySpan<byte> log, ReadOnlySpan<byte> firstPage = default)
     {
         var file = new byte[WalAddress.SegmentOffset(from) + log.Length];
         firstPage.CopyTo(file);
         log.CopyTo(file.AsSpan(WalAddress.SegmentOffset(from)));
-        WriteFile(path + ".new", file);
-        File.Move(Path.Combine(root, path + ".new"), Path.Combine(root, path), overwrite: true);
+        return file;
+    }
+
+    /// <summary>A WAL file can exceed the disk's whole reserve, so pages are evicted for it piece by piece.</summary>
+    private async Task WriteInPiecesAsync(string path, byte[] contents, Func<int, Task> takeRoom)
+    {
+        const int PieceLength = 1 << 20;
+        string temporary = Path.Combine(root, path + ".new");
+        try
+        {
+            WriteFile(path + ".new", []);
+            using (var file = File.OpenHandle(temporary, FileMode.Open, FileAccess.Write))
+            {
+                for (int at = 0; at < contents.Length; at += PieceLength)
+                {
+                    int length = Math.Min(PieceLength, contents.Length - at);
+                    await takeRoom(length).ConfigureAwait(false);
+                    RandomAccess.Write(file, contents.AsSpan(at, length), at);
+                }
+            }
+
+            File.Move(temporary, Path.Combine(root, path), overwrite: true);
+        }
+        finally
+        {
+            File.Delete(temporary);
+        }
     }
 
     /// <summary>True when what is before the bootstrap in its log file is there.</summary>

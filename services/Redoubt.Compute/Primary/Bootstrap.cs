@@ -294,7 +294,11 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
 
     private LogBeforeBootstrap OpenEarlierLog(ControlState control, Lsn first, Lsn end)
     {
-        var earlier = new LogBeforeBootstrap(volume.StoredLog(), control, first, end, _directory, run.Logger);
+        var earlier = new LogBeforeBootstrap(volume.StoredLog(), control, first, end, _directory, run.Logger)
+        {
+            // The cache starts after the bootstrap, and before PostgreSQL.
+            TryTakeRoom = bytes => run.Status.Cache?.TryTakeRoom(bytes) == true,
+        };
         run.Teardown.OwnAwaited(TeardownStep.EarlierLog, earlier);
         return earlier;
     }
