@@ -134,15 +134,18 @@ internal sealed class BranchHost : IDisposable
     private CopyStall? StallOf(string volume) =>
         Catalog.Find(volume) is { } entry ? _filling.StallOf(volume) ?? StallOf(entry.Parent) : null;
 
-    private BranchCopy CopyOf(BranchEntry entry) => new()
+    private BranchCopy CopyOf(BranchEntry entry)
     {
-        Volume = entry.Volume,
-        Bytes = (ulong)BytesOf(entry.Volume),
-        Counts = Members.Counts(entry),
-        HasFolder = _folders.Has(entry.Volume),
-        Message = Open.FailureOf(entry.Volume) ?? StallOf(entry.Volume)?.Message
-            ?? Open.Find(entry.Volume)?.Message ?? CopyingOf(entry.Parent) ?? "",
-        Backups = { _backups.ReportOf(entry) },
-        IsStalled = StallOf(entry.Volume) is not null,
-    };
+        var stall = StallOf(entry.Volume);
+        return new BranchCopy
+        {
+            Volume = entry.Volume,
+            Bytes = (ulong)BytesOf(entry.Volume),
+            Counts = Members.Counts(entry),
+            HasFolder = _folders.Has(entry.Volume),
+            Message = Open.FailureOf(entry.Volume) ?? stall?.Message ?? Open.Find(entry.Volume)?.Message ?? CopyingOf(entry.Parent) ?? "",
+            Backups = { _backups.ReportOf(entry) },
+            IsStalled = stall is not null,
+        };
+    }
 }
