@@ -407,10 +407,10 @@ public sealed class PlanDraft
     }
 
     /// <summary>Whether the server refused to make pods of a role when it was last asked.</summary>
-    public bool IsRefused(string role) => Snapshot.Refusals.Any(r => r.Subject == Refusal.PodsOf(role));
+    public bool IsRefused(string role) => Snapshot.Refusals.Any(r => r.Subject == StepSubject.PodsOf(role));
 
     /// <summary>Whether the server refused to delete a pod when it was last asked.</summary>
-    public bool IsDeletionRefused(V1Pod pod) => Snapshot.Refusals.Any(r => r.Subject == Refusal.DeletionOf(ResourceType.Pods, pod.Metadata.Name));
+    public bool IsDeletionRefused(V1Pod pod) => Snapshot.Refusals.Any(r => r.Subject == StepSubject.DeletionOf(ResourceType.Pods, pod.Metadata.Name));
 
     public bool NodeIsGone(V1Pod pod) => pod.Spec?.NodeName is { Length: > 0 } name && NodeTrouble(pod) is not null && !nodes.ContainsKey(name);
 

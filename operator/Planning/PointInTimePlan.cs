@@ -50,7 +50,7 @@ internal static class PointInTimePlan
             string name = Names.PointInTimeReplica(draft.Name, gone.Name);
             draft.Steps.Add(new PlanStep.Delete(ResourceType.Services, draft.Key(name), null, null, ""));
             if (Pods(draft).Any(p => p.Name() == name)
-                || draft.Snapshot.Refusals.Any(r => r.Subject == Refusal.DeletionOf(ResourceType.Services, name)))
+                || draft.Snapshot.Refusals.Any(r => r.Subject == StepSubject.DeletionOf(ResourceType.Services, name)))
             {
                 all.Add(new PointInTimeReplicaStatus { Name = gone.Name, State = ProcessStates.Stopping, Service = name });
             }
@@ -151,7 +151,7 @@ internal static class PointInTimePlan
 
     /// <summary>A point-in-time replica then gives way: its pod is as large as the primary's, and cannot take over.</summary>
     private static bool PrimaryLacksResources(PlanDraft draft) => !draft.ComputePods.Any(draft.IsUp)
-        && (draft.Snapshot.Refusals.Any(r => r.Subject == Refusal.PodsOf(Names.Compute)
+        && (draft.Snapshot.Refusals.Any(r => r.Subject == StepSubject.PodsOf(Names.Compute)
                 && r.ToProblem(draft.Spec).Reason == "QuotaExceeded")
             || draft.ComputePods.Any(p => p.IsLiving() && p.Trouble() is ("Unschedulable", var why)
                 && why.Contains("Insufficient", StringComparison.Ordinal)));

@@ -5,48 +5,42 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Planning;
 
 /// <summary>A step that the API server refuses, and what it is about.</summary>
-/// <param name="Subject">What was to be done: kind and name, or for pods kind and role.</param>
+/// <param name="Subject">What was to be done.</param>
 /// <param name="Times">How often in a row.</param>
 /// <param name="Error">The server's answer.</param>
-public sealed record Refusal(string Subject, int Times, KubeApiException Error)
+public sealed record Refusal(StepSubject Subject, int Times, KubeApiException Error)
 {
-    /// <summary>Subject of the label that makes a replica the primary.</summary>
-    public const string Promotion = "promotion";
-
     private const string Resources = "spec.compute.resources and spec.storage.resources";
 
-    /// <summary>Subject of the deletion of an object.</summary>
-    public static string DeletionOf(ResourceType type, string name) => $"deletion of {type.Kind} {name}";
-
-    /// <summary>Subject of the resize of a pod.</summary>
-    public static string ResizeOf(string pod) => "resize of Pod " + pod;
-
     /// <summary>A pod that cannot be resized is replaced, so this is no problem of the cluster.</summary>
-    public bool IsAboutResize => Subject.StartsWith(ResizeOf(""), StringComparison.Ordinal);
-
-    /// <summary>Subject of the creation of the pods of a role.</summary>
-    public static string PodsOf(string role) => "Pod " + role;
+    public bool IsAboutResize => Subject.IsResize;
 
     /// <summary>Whether it tells about the cluster; an error of the server itself does so only when it stays.</summary>
     public bool IsTold => Error.IsPermanent || Error.IsNotFound || Times >= 3;
 
     /// <summary>Whether it is the pods themselves that are refused.</summary>
-    public bool IsAboutPods => Subject.StartsWith("Pod ", StringComparison.Ordinal);
+    public bool IsAboutPods => Subject.Writes(ResourceType.Pods);
 
     /// <summary>What no pod can be without.</summary>
-    private bool PodsNeedIt => Subject == Promotion || (IsAboutPods && Subject != PodsOf(Names.Replica) && Subject != PodsOf(Names.PointInTime) && Subject != PodsOf(Names.Gateway)
-        && Subject != PodsOf(Names.Upgrade) && Subject != PodsOf(Names.Reserve) && Subject != PodsOf(Names.Successor)) || Subject.Split(' ')[0] is "PersistentVolumeClaim" or "ServiceAccount" or "Secret" or "ConfigMap";
+    private bool PodsNeedIt => IsAboutPods
+        ? Subject.Name is not (Names.Replica or Names.PointInTime or Names.Gateway or Names.Upgrade or Names.Reserve or Names.Successor)
+        : Subject == StepSubject.Promotion
+            || new[] { ResourceType.Claims, ResourceType.ServiceAccounts, ResourceType.Secrets, ResourceType.ConfigMaps }.Any(Subject.Writes);
 
     /// <summary>Reason in one word and a sentence that says the way back.</summary>
     public Problem ToProblem(DatabaseClusterSpec spec)
     {
         var blocks = PodsNeedIt;
-        var message = Subject.StartsWith("changed Pod ", StringComparison.Ordinal) ? $"The changed spec is not rolled out, because a new pod would be refused: {Error.Message}"
-            : Subject == Promotion ? $"The promotion of a replica is refused: {Error.Message}" : Error.Message;
-        var resources = Subject.EndsWith(PodsOf(Names.Gateway), StringComparison.Ordinal) ? "spec.gateway.resources"
-            : Subject == PodsOf(Names.Stream) ? "spec.resources and spec.reader.resources" : null;
+        var message = Subject.IsDryRun ? $"The changed spec is not rolled out, because a new pod would be refused: {Error.Message}"
+            : Subject == StepSubject.Promotion ? $"The promotion of a replica is refused: {Error.Message}" : Error.Message;
+        var resources = Subject.NewPodRole switch
+        {
+            Names.Gateway => "spec.gateway.resources",
+            Names.Stream => "spec.resources and spec.reader.resources",
+            _ => null,
+        };
         bool Says(string words) => message.Contains(words, StringComparison.OrdinalIgnoreCase);
-        return Error.IsNotFound && Subject.StartsWith(ResourceType.Certificates.Kind + " ", StringComparison.Ordinal)
+        return Error.IsNotFound && Subject.Writes(ResourceType.Certificates)
                 ? new Problem("ServerCertificate", "This Kubernetes cluster has no cert-manager, which spec.tls.issuerRef requires: install it, or remove issuerRef", blocks)
             : Error.Reason == "NameTaken" ? new Problem("NameTaken", message, blocks)
             : Error.Causes.Contains("NamespaceTerminating") || Says("because it is being terminated")

@@ -33,7 +33,7 @@ internal static class UpkeepPlan
     public static void Remove(PlanDraft draft, ResourceType type, string name)
     {
         if ((draft.OldStatus.ObservedGeneration is { } seen and > 0 && seen != draft.Cluster.Metadata.Generation)
-            || draft.Snapshot.Refusals.Any(refusal => refusal.Subject == Refusal.DeletionOf(type, name)))
+            || draft.Snapshot.Refusals.Any(refusal => refusal.Subject == StepSubject.DeletionOf(type, name)))
         {
             draft.Steps.Add(new PlanStep.Delete(type, draft.Key(name), null, null, ""));
         }

@@ -200,7 +200,7 @@ public sealed class ClusterReconciler(
             await events.RecordAsync(cluster, planned, cancel);
         }
 
-        if (plan.Steps.OfType<PlanStep.CheckPod>().Any() && !refused.Any(r => r.Subject.StartsWith("changed Pod ", StringComparison.Ordinal)))
+        if (plan.Steps.OfType<PlanStep.CheckPod>().Any() && !refused.Any(r => r.Subject.IsDryRun))
         {
             return TimeSpan.FromMilliseconds(50); // it would be taken: go on
         }

@@ -44,7 +44,7 @@ public sealed class PlanExecutor(
     {
         var key = ObjectKey.Of(cluster);
         var events = new List<PlannedEvent>();
-        var subjects = new HashSet<string>();
+        var subjects = new HashSet<StepSubject>();
         var isPreviousDone = true;
         steps = new TenantSteps(caches.Claims.Get, caches.Pods.Get).Translate(steps);
         foreach (var (index, step) in steps.Index())
@@ -97,7 +97,7 @@ public sealed class PlanExecutor(
                 refusals.Add(key, subject, wish, e);
                 if (repeats.IsWorthSaying($"{key}/{subject}", e.Message, out var times))
                 {
-                    Log.Refused(log, key.ToString(), subject, e.Message, times);
+                    Log.Refused(log, key.ToString(), subject.ToString(), e.Message, times);
                 }
             }
         }
@@ -111,29 +111,29 @@ public sealed class PlanExecutor(
         steps.Skip(index + 1).TakeWhile(s => s.IfPreviousDone is not null).Where(s => s.IfPreviousDone == false)
             .Select(s => Identity(cluster, s)).Any(s => !refusals.Stands(ObjectKey.Of(cluster), s.Subject, s.Wish));
 
-    /// <summary>What a step is about and what it asks for. The pods of a role are one subject: when one is refused, its likes are not tried.</summary>
-    private static (string Subject, string Wish) Identity(IKubernetesObject<V1ObjectMeta> cluster, PlanStep step)
+    /// <summary>What a step is about and what it asks for.</summary>
+    private static (StepSubject Subject, string Wish) Identity(IKubernetesObject<V1ObjectMeta> cluster, PlanStep step)
     {
         var generation = cluster.Metadata.Generation?.ToString() ?? "";
         return step switch
         {
             // What holds a time, a key or a number that is new with every plan is no new wish: it would be tried without a pause.
-            PlanStep.Apply { Object: V1Secret secret } => ($"Secret {secret.Metadata.Name}", generation),
-            PlanStep.Apply { Object: var o } => ($"{ResourceType.Of(o).Kind} {o.Metadata.Name}", generation + PodParts.Hash(KubernetesJson.Serialize(o))),
-            PlanStep.Create { Object: V1Pod pod } => (Refusal.PodsOf(pod.Role() ?? ""), generation),
-            PlanStep.Create { Object: V1PersistentVolumeClaim } => ("PersistentVolumeClaim " + Names.Storage, generation),
-            PlanStep.Create { Object: var o } => ($"{ResourceType.Of(o).Kind} {o.Metadata.Name}", generation),
-            PlanStep.Delete d => (Refusal.DeletionOf(d.Type, d.Key.Name), d.Uid ?? generation),
-            PlanStep.CheckPod c => ($"changed Pod {c.Pod.Role()}", c.Pod.Metadata.Annotation(Names.SpecHashAnnotation) ?? ""),
-            PlanStep.ResizePod r => (Refusal.ResizeOf(r.Key.Name), generation),
-            PlanStep.Annotate a => ($"annotation of {a.Type.Kind} {a.Key.Name}", string.Join(',', a.Annotations.Values)),
-            PlanStep.Patch p => ($"patch of {p.Type.Kind} {p.Key.Namespace}/{p.Key.Name}", generation),
-            PlanStep.Own o => ($"owners of {o.Type.Kind} {o.Read.Name}", generation),
-            PlanStep.Disown d => ($"owners of {d.Type.Kind} {d.Key.Name}", generation),
-            PlanStep.AnnotatePod a => ($"{string.Join(", ", a.Annotations.Keys)} of Pod {a.Key.Name}", generation),
-            PlanStep.MarkPod m when m.Labels.GetValueOrDefault(Names.RoleLabel) == Names.Compute => (Refusal.Promotion, generation),
-            PlanStep.MarkPod m => ($"{string.Join(", ", m.Labels.Keys.Concat(m.Annotations.Keys))} of Pod {m.Key.Name}", generation),
-            _ => ("finalizer", generation),
+            PlanStep.Apply { Object: V1Secret secret } => (StepSubject.Of(ResourceType.Secrets, secret.Metadata.Name), generation),
+            PlanStep.Apply { Object: var o } => (StepSubject.Of(ResourceType.Of(o), o.Metadata.Name), generation + PodParts.Hash(KubernetesJson.Serialize(o))),
+            PlanStep.Create { Object: V1Pod pod } => (StepSubject.PodsOf(pod.Role() ?? ""), generation),
+            PlanStep.Create { Object: V1PersistentVolumeClaim } => (StepSubject.Of(ResourceType.Claims, Names.Storage), generation),
+            PlanStep.Create { Object: var o } => (StepSubject.Of(ResourceType.Of(o), o.Metadata.Name), generation),
+            PlanStep.Delete d => (StepSubject.DeletionOf(d.Type, d.Key.Name), d.Uid ?? generation),
+            PlanStep.CheckPod c => (StepSubject.DryRunOf(c.Pod.Role() ?? ""), c.Pod.Metadata.Annotation(Names.SpecHashAnnotation) ?? ""),
+            PlanStep.ResizePod r => (StepSubject.ResizeOf(r.Key.Name), generation),
+            PlanStep.Annotate a => (new("annotation", a.Type.Kind, a.Key.Name), string.Join(',', a.Annotations.Values)),
+            PlanStep.Patch p => (new("patch", p.Type.Kind, $"{p.Key.Namespace}/{p.Key.Name}"), generation),
+            PlanStep.Own o => (new("owners", o.Type.Kind, o.Read.Name), generation),
+            PlanStep.Disown d => (new("owners", d.Type.Kind, d.Key.Name), generation),
+            PlanStep.AnnotatePod a => (new(string.Join(", ", a.Annotations.Keys), ResourceType.Pods.Kind, a.Key.Name), generation),
+            PlanStep.MarkPod m when m.Labels.GetValueOrDefault(Names.RoleLabel) == Names.Compute => (StepSubject.Promotion, generation),
+            PlanStep.MarkPod m => (new(string.Join(", ", m.Labels.Keys.Concat(m.Annotations.Keys)), ResourceType.Pods.Kind, m.Key.Name), generation),
+            _ => (new("finalizer", ResourceType.Of(cluster).Kind, cluster.Metadata.Name), generation),
         };
     }
 
@@ -211,7 +211,7 @@ public sealed class PlanExecutor(
             applied.TryRemove(key, out _);
         }
 
-        refusals.Keep(cluster, new HashSet<string>());
+        refusals.Keep(cluster, new HashSet<StepSubject>());
         foreach (var hash in accepted.Where(a => a.Value == cluster).Select(a => a.Key).ToList())
         {
             accepted.TryRemove(hash, out _);

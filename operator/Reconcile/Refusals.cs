@@ -12,18 +12,18 @@ public sealed class Refusals(TimeProvider time)
 {
     private static readonly TimeSpan First = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(2);
-    private readonly ConcurrentDictionary<(ObjectKey Cluster, string Subject), Entry> entries = new();
+    private readonly ConcurrentDictionary<(ObjectKey Cluster, StepSubject Subject), Entry> entries = new();
 
     /// <summary>Whether a step was refused and its pause is not over.</summary>
     /// <param name="cluster">The cluster.</param>
     /// <param name="subject">See <see cref="Refusal.Subject"/>.</param>
     /// <param name="wish">What is asked for, in some form that differs when something else is.</param>
-    public bool Stands(ObjectKey cluster, string subject, string wish) =>
+    public bool Stands(ObjectKey cluster, StepSubject subject, string wish) =>
         entries.TryGetValue((cluster, subject), out var entry) && entry.Wish == wish && time.GetUtcNow() < entry.Until;
 
     /// <summary>Remembers a refusal. That of an optional step is tried again like any other, but no plan sees it.</summary>
     /// <returns>How often in a row it was refused.</returns>
-    public int Add(ObjectKey cluster, string subject, string wish, KubeApiException error, bool isOptional = false)
+    public int Add(ObjectKey cluster, StepSubject subject, string wish, KubeApiException error, bool isOptional = false)
     {
         var times = entries.TryGetValue((cluster, subject), out var old) && old.Wish == wish ? old.Refusal.Times + 1 : 1;
         var pause = First * Math.Pow(2.5, Math.Min(times - 1, 8));
@@ -33,13 +33,13 @@ public sealed class Refusals(TimeProvider time)
     }
 
     /// <summary>The step was done, or is not asked for any more.</summary>
-    public void Remove(ObjectKey cluster, string subject) => entries.TryRemove((cluster, subject), out _);
+    public void Remove(ObjectKey cluster, StepSubject subject) => entries.TryRemove((cluster, subject), out _);
 
     /// <summary>All of a cluster, in the order of their subjects.</summary>
     public IReadOnlyList<Refusal> Of(ObjectKey cluster) =>
     [
         .. entries.Where(e => e.Key.Cluster == cluster && !e.Value.IsOptional).Select(e => e.Value.Refusal)
-            .OrderBy(r => r.Subject, StringComparer.Ordinal),
+            .OrderBy(r => r.Subject.ToString(), StringComparer.Ordinal),
     ];
 
     /// <summary>How long until the next step of a cluster may be tried again; null when nothing is refused.</summary>
@@ -50,7 +50,7 @@ public sealed class Refusals(TimeProvider time)
     }
 
     /// <summary>Keeps only what is still asked for.</summary>
-    public void Keep(ObjectKey cluster, IReadOnlySet<string> subjects)
+    public void Keep(ObjectKey cluster, IReadOnlySet<StepSubject> subjects)
     {
         foreach (var key in entries.Keys.Where(k => k.Cluster == cluster && !subjects.Contains(k.Subject)))
         {

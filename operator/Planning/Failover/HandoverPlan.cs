@@ -19,7 +19,7 @@ internal static class HandoverPlan
     private static readonly TimeSpan LabelDelay = TimeSpan.FromMinutes(2);
 
     /// <summary>The API server's refusal of the last attempt to label a replica as the primary, or null.</summary>
-    public static Refusal? Refused(PlanDraft draft) => draft.Snapshot.Refusals.FirstOrDefault(r => r.Subject == Refusal.Promotion);
+    public static Refusal? Refused(PlanDraft draft) => draft.Snapshot.Refusals.FirstOrDefault(r => r.Subject == StepSubject.Promotion);
 
     public static Handover.View View(PlanDraft draft, Handover.Primary state, V1Pod? old, V1Pod? replica)
     {

@@ -66,7 +66,7 @@ internal sealed class SharedGatewayPlan(PoolDraft draft)
         Delete = (pod, why, told) =>
         {
             draft.Delete(pod, why, told);
-            return draft.View.Refusals.All(refusal => refusal.Subject != Refusal.DeletionOf(ResourceType.Pods, pod.Name()));
+            return draft.View.Refusals.All(refusal => refusal.Subject != StepSubject.DeletionOf(ResourceType.Pods, pod.Name()));
         },
     };
 

@@ -122,7 +122,7 @@ internal sealed class CpuResizePlan(PlanDraft draft, ComputeImages images, V1Pod
 
     private string? Obstacle(V1Pod pod, V1PodCondition? unfinished, DateTime began) => unfinished switch
     {
-        _ when draft.Snapshot.Refusals.FirstOrDefault(r => r.IsTold && r.Subject == Refusal.ResizeOf(pod.Name())) is { } refusal =>
+        _ when draft.Snapshot.Refusals.FirstOrDefault(r => r.IsTold && r.Subject == StepSubject.ResizeOf(pod.Name())) is { } refusal =>
             refusal.Error.Message,
         { Reason: "Infeasible" } when !(unfinished.ObservedGeneration < pod.Metadata.Generation) => unfinished.Message,
         _ when draft.Waits(began + Timeout - draft.Snapshot.Now) => null,

@@ -3,6 +3,7 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Health;
+using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Resizing;
 
@@ -163,7 +164,8 @@ internal sealed class VolumeGrowthPlan
     {
         foreach (var copy in _copies)
         {
-            var refusal = _draft.Snapshot.Refusals.FirstOrDefault(r => r.IsTold && r.Subject == $"PersistentVolumeClaim {copy.Name}");
+            var subject = StepSubject.Of(ResourceType.Claims, copy.Name);
+            var refusal = _draft.Snapshot.Refusals.FirstOrDefault(r => r.IsTold && r.Subject == subject);
             if ((resizing.Contains(copy) ? ErrorOf(copy.Claim!) : refusal?.Error.Message) is { } error)
             {
                 return new Problem(ResizeFailed, $"The volume of {copy.Name} cannot be resized: {error}");

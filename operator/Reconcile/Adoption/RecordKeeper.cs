@@ -11,7 +11,6 @@ namespace Redoubt.Operator.Reconcile.Adoption;
 /// <summary>Brings an object's <see cref="ObjectRecord"/> up to date before a plan acts on its status.</summary>
 public sealed class RecordKeeper(KubeApi api, Expectations expectations, TimeProvider time, ILogger log)
 {
-    private const string Subject = "annotation " + RecordAnnotation.Key;
     private readonly Refusals _refusals = new(time);
 
     /// <summary>Writes the record of a cached object if it has changed, and returns the object as it is afterwards.</summary>
@@ -21,8 +20,9 @@ public sealed class RecordKeeper(KubeApi api, Expectations expectations, TimePro
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         var (key, text) = (ObjectKey.Of(value), KubernetesJson.Serialize(ObjectRecord.For(value)));
+        var subject = new StepSubject("annotation " + RecordAnnotation.Key, ResourceType.Of(value).Kind, key.Name);
         if (value.Metadata.DeletionTimestamp is not null || value.Metadata.Annotation(RecordAnnotation.Key) == text
-            || _refusals.Stands(key, Subject, text))
+            || _refusals.Stands(key, subject, text))
         {
             return value;
         }
@@ -36,7 +36,7 @@ public sealed class RecordKeeper(KubeApi api, Expectations expectations, TimePro
             };
             var written = await api.MergePatchAsync<T>(key, new JsonObject { ["metadata"] = metadata }, cancel);
             expectations.Expect(planned, () => cache.HasSeen(written.ResourceVersion()));
-            _refusals.Remove(key, Subject);
+            _refusals.Remove(key, subject);
             return written;
         }
         catch (KubeApiException e) when (DurableStatus.Of(value) is not null)
@@ -44,8 +44,8 @@ public sealed class RecordKeeper(KubeApi api, Expectations expectations, TimePro
             // The plan goes on without the record, so that no failover is delayed. After a conflict, the newer object triggers a retry.
             if (!e.IsConflict && !e.IsNotFound)
             {
-                _refusals.Add(key, Subject, text, e);
-                Log.Refused(log, key.ToString(), Subject, e.Message, 1);
+                _refusals.Add(key, subject, text, e);
+                Log.Refused(log, key.ToString(), subject.ToString(), e.Message, 1);
             }
 
             return value;

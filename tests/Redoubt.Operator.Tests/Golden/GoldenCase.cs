@@ -241,10 +241,19 @@ internal sealed class GoldenCase
             StorageClasses = [.. StorageClasses.Select(s => s.Build())],
             Reports = reports,
             SlowStorage = SlowNodes.ToDictionary(n => n, _ => 1),
-            Refusals = [.. Refused.Select(r => new Refusal(r.Key, 1, new KubeApiException(System.Net.HttpStatusCode.Forbidden, "Forbidden", r.Value)))],
+            Refusals = [.. Refused.Select(r => new Refusal(SubjectOf(r.Key), 1, new KubeApiException(System.Net.HttpStatusCode.Forbidden, "Forbidden", r.Value)))],
         };
         return PointInTime.Aggregate(seen, (all, replica) => replica.AddTo(all));
     }
+
+    /// <summary>A key of <c>refused</c>: <c>promotion</c>, <c>Pod ROLE</c> or <c>deletion of Pod NAME</c>.</summary>
+    private static StepSubject SubjectOf(string key) => key.Split(' ') switch
+    {
+        ["promotion"] => StepSubject.Promotion,
+        ["Pod", var role] => StepSubject.PodsOf(role),
+        ["deletion", "of", "Pod", var name] => StepSubject.DeletionOf(ResourceType.Pods, name),
+        _ => throw new FormatException($"Unknown refused step: {key}"),
+    };
 
     /// <summary>An authority and certificates that are good for longer than a plan looks ahead.</summary>
     private static V1Secret[] Certificates(DatabaseCluster cluster, string volume)

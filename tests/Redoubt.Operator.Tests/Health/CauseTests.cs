@@ -18,7 +18,7 @@ public sealed class CauseTests
         seen.Cluster.Status!.Conditions = [new() { Type = ConditionTypes.Ready, Status = "False", Reason = "Creating" }];
         var error = new KubeApiException(HttpStatusCode.Forbidden, "Forbidden", "pods are forbidden: exceeded quota: team");
 
-        var status = ClusterPlanner.Plan(seen with { Refusals = [new(Refusal.PodsOf(Names.Gateway), 1, error)] }).Status!;
+        var status = ClusterPlanner.Plan(seen with { Refusals = [new(StepSubject.PodsOf(Names.Gateway), 1, error)] }).Status!;
 
         Assert.Equal("Creating (6 of 6)", status.Phase);
         Assert.Matches("; .*exceeded quota: team.*spec.gateway.resources$", status.Message);
@@ -50,7 +50,7 @@ public sealed class CauseTests
     public void A_removal_that_has_failed_is_repeated_although_the_spec_has_been_observed()
     {
         var error = new KubeApiException(HttpStatusCode.InternalServerError, "InternalError", "etcd is away");
-        var seen = Observations.Of("ready") with { Refusals = [new(Refusal.DeletionOf(ResourceType.PodMonitors, "demo"), 1, error)] };
+        var seen = Observations.Of("ready") with { Refusals = [new(StepSubject.DeletionOf(ResourceType.PodMonitors, "demo"), 1, error)] };
 
         Assert.Contains(ClusterPlanner.Plan(seen).Steps, step => (step as PlanStep.Delete)?.Type == ResourceType.PodMonitors);
     }

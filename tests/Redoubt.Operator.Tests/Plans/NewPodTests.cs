@@ -32,7 +32,8 @@ public sealed class NewPodTests
     public void A_namespace_that_refuses_the_request_gets_a_pod_without_it()
     {
         var error = new KubeApiException(HttpStatusCode.Forbidden, "Forbidden", "minimum ephemeral-storage usage per Container is 1Gi");
-        var container = Created(Observations.Of("compute-killed") with { Refusals = [new Refusal("Pod compute", 1, error)] });
+        var refusal = new Refusal(StepSubject.PodsOf(Names.Compute), 1, error);
+        var container = Created(Observations.Of("compute-killed") with { Refusals = [refusal] });
         Assert.NotEqual(true, container.Resources?.Requests?.ContainsKey(Disk));
     }
 

@@ -86,7 +86,7 @@ public sealed class PointInTimePlanTests
         var seen = Observations.Of(Ready).Without(GatewayCases.Primary);
         Assert.DoesNotContain($"delete {Pod}", seen.Reconcile().Acts());
 
-        var refused = seen with { Refusals = [new Refusal(Refusal.PodsOf(Names.Compute), 1, full)] };
+        var refused = seen with { Refusals = [new Refusal(StepSubject.PodsOf(Names.Compute), 1, full)] };
 
         Assert.Contains($"delete {Pod}", refused.Reconcile().Acts());
         Assert.DoesNotContain($"create {Pod}", refused.Without(Pod).Reconcile().Acts());

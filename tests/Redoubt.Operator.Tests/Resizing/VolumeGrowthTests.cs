@@ -144,7 +144,8 @@ public sealed class VolumeGrowthTests
     {
         Fill(0);
         var quota = new KubeApiException(HttpStatusCode.Forbidden, "Forbidden", "exceeded quota: team");
-        var refused = ClusterPlanner.Plan(_seen with { Refusals = [new Refusal("PersistentVolumeClaim demo-storage-3", 1, quota)] });
+        var claim = StepSubject.Of(ResourceType.Claims, "demo-storage-3");
+        var refused = ClusterPlanner.Plan(_seen with { Refusals = [new Refusal(claim, 1, quota)] });
         Assert.Contains("demo-storage-3 cannot be resized: exceeded quota", Condition(refused).Message);
 
         Plan();

@@ -104,16 +104,16 @@ public sealed class RefusalTests
         for (var at = TimeSpan.Zero; at < TimeSpan.FromMinutes(20); at += TimeSpan.FromSeconds(0.5))
         {
             time.Advance(TimeSpan.FromSeconds(0.5));
-            if (!refusals.Stands(key, "Pod compute", "1"))
+            if (!refusals.Stands(key, StepSubject.PodsOf(Names.Compute), "1"))
             {
                 tries.Add(at);
-                refusals.Add(key, "Pod compute", "1", error);
+                refusals.Add(key, StepSubject.PodsOf(Names.Compute), "1", error);
             }
         }
 
         Assert.InRange(tries.Count, 8, 19);
         Assert.All(tries.Where(t => t > TimeSpan.FromMinutes(5)).Zip(tries.Where(t => t > TimeSpan.FromMinutes(5)).Skip(1)), p => Assert.True(p.Second - p.First >= TimeSpan.FromSeconds(100)));
-        Assert.False(refusals.Stands(key, "Pod compute", "2")); // another wish is tried at once
+        Assert.False(refusals.Stands(key, StepSubject.PodsOf(Names.Compute), "2")); // another wish is tried at once
     }
 
     [Fact]

@@ -207,7 +207,7 @@ public sealed class StreamPlannerTests
         Assert.Equal("", view.Reconcile().Acts());
         view.Stream.Metadata.Finalizers.Remove("foregroundDeletion");
         var refused = new KubeApiException(HttpStatusCode.Forbidden, "Forbidden", "no", ["NamespaceTerminating"]);
-        Assert.Equal("release", (view with { Refusals = [new Refusal(Refusal.PodsOf(Names.Stream), 1, refused)] }).Reconcile().Acts());
+        Assert.Equal("release", (view with { Refusals = [new Refusal(StepSubject.PodsOf(Names.Stream), 1, refused)] }).Reconcile().Acts());
 
         view.Cluster!.Spec.Paused = true;
         var plan = view.Reconcile();
