@@ -59,10 +59,10 @@ public sealed class ClusterController(
         dns.Changed += queue.Add;
 
         var definitions = Definitions.KeepAsync(api, log, stop.Token);
-        var tasks = caches.All.Concat([caches.Volumes, caches.Pools, caches.PoolClaims, caches.EndpointSlices]).Select(i => i.RunAsync(stop.Token)).ToList();
+        var tasks = caches.All.Concat([caches.Volumes, caches.Namespaces, caches.Pools, caches.PoolClaims, caches.EndpointSlices]).Select(i => i.RunAsync(stop.Token)).ToList();
         try
         {
-            await Task.WhenAll([.. caches.All.Select(i => i.Synced), caches.Pools.Answered, caches.PoolClaims.Answered]).WaitAsync(cancel);
+            await Task.WhenAll([.. caches.All.Select(i => i.Synced), caches.Namespaces.Answered, caches.Pools.Answered, caches.PoolClaims.Answered]).WaitAsync(cancel);
             Log.CachesFilled(log);
             IsRunning = true;
             tasks.Add(new MembershipController(options, api, caches, monitor, events, time, log).RunAsync(stop.Token));

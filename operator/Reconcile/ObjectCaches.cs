@@ -42,6 +42,7 @@ public sealed class ObjectCaches
         };
         SharedGateways = new(this);
         Nodes = new Informer<V1Node>(api, null, null, _ => null, log, metrics);
+        Namespaces = new Informer<V1Namespace>(api, null, null, _ => null, log, metrics);
         Volumes = new Informer<V1PersistentVolume>(api, null, null, _ => null, log, metrics);
         StorageClasses = new Informer<V1StorageClass>(api, null, null, _ => null, log, metrics);
 
@@ -110,6 +111,9 @@ public sealed class ObjectCaches
     public Informer<V1Node> Nodes { get; }
     /// <summary>Not among <see cref="All"/>: the chart of release 0.3.0 does not let the operator read them.</summary>
     public Informer<V1PersistentVolume> Volumes { get; }
+
+    /// <summary>For their labels. Not among <see cref="All"/>: the chart of release 0.4.0 does not let the operator read them.</summary>
+    public Informer<V1Namespace> Namespaces { get; }
 
     public Informer<V1StorageClass> StorageClasses { get; }
 

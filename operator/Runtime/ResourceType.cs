@@ -31,6 +31,7 @@ public sealed record ResourceType(string Group, string Version, string Kind, str
     public static readonly ResourceType ServiceAccounts = new("", "v1", "ServiceAccount", "serviceaccounts");
     public static readonly ResourceType Events = new("", "v1", "Event", "events");
     public static readonly ResourceType Nodes = new("", "v1", "Node", "nodes", Namespaced: false);
+    public static readonly ResourceType Namespaces = new("", "v1", "Namespace", "namespaces", Namespaced: false);
     public static readonly ResourceType Volumes = new("", "v1", "PersistentVolume", "persistentvolumes", Namespaced: false);
     public static readonly ResourceType StorageClasses = new("storage.k8s.io", "v1", "StorageClass", "storageclasses", Namespaced: false);
     public static readonly ResourceType DisruptionBudgets = new("policy", "v1", "PodDisruptionBudget", "poddisruptionbudgets");
@@ -57,6 +58,7 @@ public sealed record ResourceType(string Group, string Version, string Kind, str
         [typeof(Corev1Event)] = Events,
         [typeof(V1PersistentVolume)] = Volumes,
         [typeof(V1Node)] = Nodes,
+        [typeof(V1Namespace)] = Namespaces,
         [typeof(V1StorageClass)] = StorageClasses,
         [typeof(V1PodDisruptionBudget)] = DisruptionBudgets,
         [typeof(V1NetworkPolicy)] = NetworkPolicies,

@@ -85,7 +85,7 @@ subjects:
     namespace: {{ toYaml .Release.Namespace }}
 ---
 # Zones come from nodes; whether volumes can be made and grow, from storage classes; whether a disk can leave its node, from its
-# PersistentVolume. Helm never upgrades a definition: the operator does.
+# PersistentVolume. Selectors need the labels of namespaces. Helm never upgrades a definition: the operator does.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -94,7 +94,7 @@ metadata:
     {{- include "redoubt.labels" . | nindent 4 }}
 rules:
   - apiGroups: [""]
-    resources: [nodes, persistentvolumes]
+    resources: [nodes, namespaces, persistentvolumes]
     verbs: [get, list, watch]
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]

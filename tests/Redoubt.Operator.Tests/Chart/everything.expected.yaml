@@ -303,7 +303,7 @@ metadata:
     helm.sh/chart: redoubt-0.4.0
 rules:
   - apiGroups: [""]
-    resources: [nodes, persistentvolumes]
+    resources: [nodes, namespaces, persistentvolumes]
     verbs: [get, list, watch]
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
