@@ -277,11 +277,36 @@ spec:
                           message: spec.database.owner cannot change; make another role with CREATE ROLE and give it the database with ALTER DATABASE … OWNER TO
                         - rule: self != 'postgres' && !self.startsWith('pg_')
                           message: spec.database.owner must be a role of the application, neither postgres nor a name that starts with pg_; write for example app
+                    passwordSecret:
+                      description: Your own Secret with the owner's password. Redoubt follows its changes and never writes to it. By default, Redoubt generates a password.
+                      type: object
+                      required: [name]
+                      properties: &passwordSecret
+                        name:
+                          description: Name of the Secret, in the same namespace.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - &objectForm
+                              rule: self.matches(r'^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$')
+                              message: write the name of an object, in lower-case letters, digits, dashes and dots
+                        key:
+                          description: Key of the password in the Secret.
+                          type: string
+                          default: password
+                          minLength: 1
+                          maxLength: 253
                     extensions:
                       description: Extensions to create in the application's database. The status reports those that the image lacks.
                       type: array
                       maxItems: 50
                       items: {type: string, minLength: 1, maxLength: 63}
+                superuserSecret:
+                  description: Your own Secret with the password of the superuser postgres. Redoubt follows its changes and never writes to it. By default, Redoubt generates a password.
+                  type: object
+                  required: [name]
+                  properties: *passwordSecret
                 roles:
                   description: Additional roles. The Secret <name>-roles holds the password of each login role under its name. Removing an entry does not drop the role.
                   type: array
@@ -310,6 +335,34 @@ spec:
                         type: array
                         maxItems: 20
                         items: {type: string, minLength: 1, maxLength: 63}
+                      ensure:
+                        description: absent drops the role. Defaults to present.
+                        type: string
+                        enum: [present, absent]
+                      passwordSecret:
+                        description: Your own Secret with the role's password. Redoubt follows its changes and never writes to it. By default, a login role gets a generated password.
+                        type: object
+                        required: [name]
+                        properties: *passwordSecret
+                      disablePassword:
+                        description: The role has no password, for example because it logs in with a certificate.
+                        type: boolean
+                      connectionSecret:
+                        description: A Secret that the operator keeps for this role, with username, password, host, port, dbname, uri, jdbc-uri and ca.crt.
+                        type: object
+                        required: [name]
+                        properties:
+                          name:
+                            description: Name of the Secret.
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            x-kubernetes-validations: [*objectForm]
+                          database:
+                            description: Database in the URIs. Defaults to the first entry of spec.databases that the role owns, or else the application's database.
+                            type: string
+                            minLength: 1
+                            maxLength: 63
                 databases:
                   description: Additional databases. Removing an entry does not drop the database.
                   type: array
@@ -1056,10 +1109,7 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 253
-                          x-kubernetes-validations:
-                            - &objectForm
-                              rule: self.matches(r'^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$')
-                              message: write the name of an object, in lower-case letters, digits, dashes and dots
+                          x-kubernetes-validations: [*objectForm]
                         method:
                           description: Logical (the default) copies a dump and follows by logical replication. Physical copies a base backup and follows the WAL. It needs the same major version, and must be set when the cluster is created.
                           type: string

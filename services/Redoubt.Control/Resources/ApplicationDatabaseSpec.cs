@@ -7,5 +7,9 @@ public sealed class ApplicationDatabaseSpec
 {
     [JsonPropertyName("name")] public string Name { get; set; } = "app";
     [JsonPropertyName("owner")] public string Owner { get; set; } = "app";
+
+    /// <summary>The source of the owner's password; null: Redoubt generates one.</summary>
+    [JsonPropertyName("passwordSecret")] public PasswordSecretSpec? PasswordSecret { get; set; }
+
     [JsonPropertyName("extensions")] public IList<string>? Extensions { get; set; }
 }

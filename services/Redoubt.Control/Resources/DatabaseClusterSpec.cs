@@ -8,6 +8,10 @@ public sealed class DatabaseClusterSpec
 {
     [JsonPropertyName("postgres")] public PostgresSpec Postgres { get; set; } = new();
     [JsonPropertyName("database")] public ApplicationDatabaseSpec Database { get; set; } = new();
+
+    /// <summary>The source of the superuser's password; null: Redoubt generates one.</summary>
+    [JsonPropertyName("superuserSecret")] public PasswordSecretSpec? SuperuserSecret { get; set; }
+
     [JsonPropertyName("roles")] public IList<RoleSpec>? Roles { get; set; }
     [JsonPropertyName("databases")] public IList<FurtherDatabaseSpec>? Databases { get; set; }
     [JsonPropertyName("compute")] public ComputeSpec Compute { get; set; } = new();

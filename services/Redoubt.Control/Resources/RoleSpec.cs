@@ -12,4 +12,18 @@ public sealed class RoleSpec
 
     /// <summary>Roles whose rights it has.</summary>
     [JsonPropertyName("memberOf")] public IList<string>? MemberOf { get; set; }
+
+    /// <summary><c>present</c>, or <c>absent</c> to drop the role; null: present.</summary>
+    [JsonPropertyName("ensure")] public string? Ensure { get; set; }
+
+    /// <summary>The source of the role's password; null: Redoubt generates one if the role may log in.</summary>
+    [JsonPropertyName("passwordSecret")] public PasswordSecretSpec? PasswordSecret { get; set; }
+
+    /// <summary>Whether the role has no password, as for logins by certificate.</summary>
+    [JsonPropertyName("disablePassword")] public bool? DisablePassword { get; set; }
+
+    [JsonPropertyName("connectionSecret")] public ConnectionSecretSpec? ConnectionSecret { get; set; }
+
+    /// <summary>Whether Redoubt keeps a password for the role.</summary>
+    public bool HasPassword() => Ensure != "absent" && DisablePassword != true && (Login || PasswordSecret is not null);
 }
