@@ -276,6 +276,9 @@ spec:
                         - &memoryForm
                           rule: "!('memory' in self) || type(self['memory']) == int || isQuantity(self['memory'])"
                           message: write memory as a quantity such as 512Mi or 4Gi
+                        - &cpuForm
+                          rule: "!('cpu' in self) || type(self['cpu']) == int || isQuantity(self['cpu'])"
+                          message: write cpu as a quantity such as 500m or 2
                     limits:
                       description: Resource limits of the container.
                       type: object
@@ -283,7 +286,7 @@ spec:
                         x-kubernetes-int-or-string: true
                         anyOf: [{type: integer}, {type: string}]
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
-                      x-kubernetes-validations: [*memoryForm]
+                      x-kubernetes-validations: [*memoryForm, *cpuForm]
                 reader:
                   description: The container whose PostgreSQL decodes the WAL and serves snapshots, in place of the primary.
                   type: object
@@ -300,7 +303,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
-                          x-kubernetes-validations: [*memoryForm]
+                          x-kubernetes-validations: [*memoryForm, *cpuForm]
                         limits:
                           description: Resource limits of the container.
                           type: object
@@ -308,7 +311,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
-                          x-kubernetes-validations: [*memoryForm]
+                          x-kubernetes-validations: [*memoryForm, *cpuForm]
                     cacheSize:
                       description: Disk space on the node that it uses as its cache. Defaults to the cluster's spec.compute.cacheSize.
                       type: string

@@ -242,6 +242,9 @@ spec:
                             - &memoryForm
                               rule: "!('memory' in self) || type(self['memory']) == int || isQuantity(self['memory'])"
                               message: write memory as a quantity such as 512Mi or 4Gi
+                            - &cpuForm
+                              rule: "!('cpu' in self) || type(self['cpu']) == int || isQuantity(self['cpu'])"
+                              message: write cpu as a quantity such as 500m or 2
                         limits:
                           description: Resource limits of the container.
                           type: object
@@ -249,7 +252,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
-                          x-kubernetes-validations: [*memoryForm]
+                          x-kubernetes-validations: [*memoryForm, *cpuForm]
                     sleepAfter:
                       description: How long the branch is idle before PostgreSQL stops, or never.
                       type: string

@@ -35,13 +35,20 @@ spec:
         - name: Replicas
           type: string
           jsonPath: .status.replicasReady
-        - name: Epoch
+        - name: Version
           type: integer
-          jsonPath: .status.epoch
+          jsonPath: .status.postgresVersion
+        - name: Backup
+          type: string
+          jsonPath: .status.archive.age
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
         # Not in the narrow table: with a name of 40 characters it would not fit into 120 columns.
+        - name: Epoch
+          type: integer
+          priority: 1
+          jsonPath: .status.epoch
         - name: Primary
           type: string
           priority: 1
@@ -363,6 +370,30 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 63
+                          labels: &extraLabels
+                            description: Additional labels.
+                            type: object
+                            maxProperties: 32
+                            additionalProperties:
+                              type: string
+                              maxLength: 63
+                              x-kubernetes-validations:
+                                - &labelValueForm
+                                  rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                                  message: write letters and digits, with dashes, dots and underscores only between them
+                            x-kubernetes-validations:
+                              - rule: self.all(k, !k.startsWith('redoubt.dev/') && !(k in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/component', 'app.kubernetes.io/managed-by']))
+                                message: Redoubt sets the labels of redoubt.dev/, and name, instance, component and managed-by of app.kubernetes.io/; remove them, or write for example example.com/team
+                          annotations: &extraAnnotations
+                            description: Additional annotations.
+                            type: object
+                            maxProperties: 32
+                            additionalProperties:
+                              type: string
+                              maxLength: 4096
+                            x-kubernetes-validations:
+                              - rule: self.all(k, !k.startsWith('redoubt.dev/') && !(k in ['argocd.argoproj.io/compare-options', 'argocd.argoproj.io/sync-options']))
+                                message: Redoubt sets the annotations of redoubt.dev/, and Argo CD's compare-options and sync-options; remove them, or write for example example.com/team
                 databases:
                   description: Additional databases. Removing an entry does not drop the database.
                   type: array
@@ -412,6 +443,9 @@ spec:
                             - &memoryForm
                               rule: "!('memory' in self) || type(self['memory']) == int || isQuantity(self['memory'])"
                               message: write memory as a quantity such as 512Mi or 4Gi
+                            - &cpuForm
+                              rule: "!('cpu' in self) || type(self['cpu']) == int || isQuantity(self['cpu'])"
+                              message: write cpu as a quantity such as 500m or 2
                         limits:
                           description: Resource limits of the container.
                           type: object
@@ -419,7 +453,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
-                          x-kubernetes-validations: [*memoryForm]
+                          x-kubernetes-validations: [*memoryForm, *cpuForm]
                     cacheSize:
                       description: Disk space on the node that each compute pod uses as its cache. A change replaces no pod.
                       type: string
@@ -438,6 +472,356 @@ spec:
                         - *sizeForm
                         - rule: "!isQuantity(self) || quantity(self).compareTo(quantity('1Mi')) >= 0"
                           message: spec.compute.prefetchMemory is less than one mebibyte; write for example 64Mi
+                    scheduling:
+                      description: Scheduling constraints for the pods that run PostgreSQL. Each field that is set replaces the same field of spec.scheduling.
+                      type: object
+                      properties: &scheduling
+                        nodeSelector:
+                          description: Labels that a node must have.
+                          type: object
+                          maxProperties: 64
+                          additionalProperties:
+                            type: string
+                            maxLength: 63
+                            x-kubernetes-validations: [*labelValueForm]
+                        priorityClassName:
+                          description: PriorityClass of the pods.
+                          type: string
+                        tolerations:
+                          description: Tolerations of the pods.
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              key: {type: string}
+                              operator: {type: string, enum: [Exists, Equal]}
+                              value: {type: string}
+                              effect: {type: string, enum: [NoSchedule, PreferNoSchedule, NoExecute]}
+                              tolerationSeconds: {type: integer, format: int64}
+                        nodeAffinity:
+                          description: Node affinity of the pods.
+                          type: object
+                          properties:
+                            requiredDuringSchedulingIgnoredDuringExecution:
+                              type: object
+                              required: [nodeSelectorTerms]
+                              properties:
+                                nodeSelectorTerms:
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      matchExpressions:
+                                        type: array
+                                        items:
+                                          type: object
+                                          required: [key, operator]
+                                          properties:
+                                            key: {type: string}
+                                            operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]}
+                                            values:
+                                              type: array
+                                              items: {type: string}
+                                      matchFields:
+                                        type: array
+                                        items:
+                                          type: object
+                                          required: [key, operator]
+                                          properties:
+                                            key: {type: string}
+                                            operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]}
+                                            values:
+                                              type: array
+                                              items: {type: string}
+                            preferredDuringSchedulingIgnoredDuringExecution:
+                              type: array
+                              items:
+                                type: object
+                                required: [weight, preference]
+                                properties:
+                                  weight: {type: integer, format: int32, minimum: 1, maximum: 100}
+                                  preference:
+                                    type: object
+                                    properties:
+                                      matchExpressions:
+                                        type: array
+                                        items:
+                                          type: object
+                                          required: [key, operator]
+                                          properties:
+                                            key: {type: string}
+                                            operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]}
+                                            values:
+                                              type: array
+                                              items: {type: string}
+                                      matchFields:
+                                        type: array
+                                        items:
+                                          type: object
+                                          required: [key, operator]
+                                          properties:
+                                            key: {type: string}
+                                            operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]}
+                                            values:
+                                              type: array
+                                              items: {type: string}
+                        podAffinity:
+                          description: Affinity of the pods to other pods.
+                          type: object
+                          properties:
+                            requiredDuringSchedulingIgnoredDuringExecution:
+                              type: array
+                              items:
+                                type: object
+                                required: [topologyKey]
+                                properties:
+                                  topologyKey: {type: string, minLength: 1}
+                                  namespaces:
+                                    type: array
+                                    items: {type: string}
+                                  namespaceSelector:
+                                    type: object
+                                    properties:
+                                      matchLabels:
+                                        type: object
+                                        additionalProperties: {type: string}
+                                      matchExpressions:
+                                        type: array
+                                        items:
+                                          type: object
+                                          required: [key, operator]
+                                          properties:
+                                            key: {type: string}
+                                            operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
+                                            values:
+                                              type: array
+                                              items: {type: string}
+                                  matchLabelKeys:
+                                    type: array
+                                    items: {type: string}
+                                  mismatchLabelKeys:
+                                    type: array
+                                    items: {type: string}
+                                  labelSelector:
+                                    type: object
+                                    properties:
+                                      matchLabels:
+                                        type: object
+                                        additionalProperties: {type: string}
+                                      matchExpressions:
+                                        type: array
+                                        items:
+                                          type: object
+                                          required: [key, operator]
+                                          properties:
+                                            key: {type: string}
+                                            operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
+                                            values:
+                                              type: array
+                                              items: {type: string}
+                            preferredDuringSchedulingIgnoredDuringExecution:
+                              type: array
+                              items:
+                                type: object
+                                required: [weight, podAffinityTerm]
+                                properties:
+                                  weight: {type: integer, format: int32, minimum: 1, maximum: 100}
+                                  podAffinityTerm:
+                                    type: object
+                                    required: [topologyKey]
+                                    properties:
+                                      topologyKey: {type: string, minLength: 1}
+                                      namespaces:
+                                        type: array
+                                        items: {type: string}
+                                      namespaceSelector:
+                                        type: object
+                                        properties:
+                                          matchLabels:
+                                            type: object
+                                            additionalProperties: {type: string}
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              required: [key, operator]
+                                              properties:
+                                                key: {type: string}
+                                                operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
+                                                values:
+                                                  type: array
+                                                  items: {type: string}
+                                      matchLabelKeys:
+                                        type: array
+                                        items: {type: string}
+                                      mismatchLabelKeys:
+                                        type: array
+                                        items: {type: string}
+                                      labelSelector:
+                                        type: object
+                                        properties:
+                                          matchLabels:
+                                            type: object
+                                            additionalProperties: {type: string}
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              required: [key, operator]
+                                              properties:
+                                                key: {type: string}
+                                                operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
+                                                values:
+                                                  type: array
+                                                  items: {type: string}
+                        podAntiAffinity:
+                          description: Anti-affinity of the pods to other pods, in addition to that among themselves.
+                          type: object
+                          properties:
+                            requiredDuringSchedulingIgnoredDuringExecution:
+                              type: array
+                              items:
+                                type: object
+                                required: [topologyKey]
+                                properties:
+                                  topologyKey: {type: string, minLength: 1}
+                                  namespaces:
+                                    type: array
+                                    items: {type: string}
+                                  namespaceSelector:
+                                    type: object
+                                    properties:
+                                      matchLabels:
+                                        type: object
+                                        additionalProperties: {type: string}
+                                      matchExpressions:
+                                        type: array
+                                        items:
+                                          type: object
+                                          required: [key, operator]
+                                          properties:
+                                            key: {type: string}
+                                            operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
+                                            values:
+                                              type: array
+                                              items: {type: string}
+                                  matchLabelKeys:
+                                    type: array
+                                    items: {type: string}
+                                  mismatchLabelKeys:
+                                    type: array
+                                    items: {type: string}
+                                  labelSelector:
+                                    type: object
+                                    properties:
+                                      matchLabels:
+                                        type: object
+                                        additionalProperties: {type: string}
+                                      matchExpressions:
+                                        type: array
+                                        items:
+                                          type: object
+                                          required: [key, operator]
+                                          properties:
+                                            key: {type: string}
+                                            operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
+                                            values:
+                                              type: array
+                                              items: {type: string}
+                            preferredDuringSchedulingIgnoredDuringExecution:
+                              type: array
+                              items:
+                                type: object
+                                required: [weight, podAffinityTerm]
+                                properties:
+                                  weight: {type: integer, format: int32, minimum: 1, maximum: 100}
+                                  podAffinityTerm:
+                                    type: object
+                                    required: [topologyKey]
+                                    properties:
+                                      topologyKey: {type: string, minLength: 1}
+                                      namespaces:
+                                        type: array
+                                        items: {type: string}
+                                      namespaceSelector:
+                                        type: object
+                                        properties:
+                                          matchLabels:
+                                            type: object
+                                            additionalProperties: {type: string}
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              required: [key, operator]
+                                              properties:
+                                                key: {type: string}
+                                                operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
+                                                values:
+                                                  type: array
+                                                  items: {type: string}
+                                      matchLabelKeys:
+                                        type: array
+                                        items: {type: string}
+                                      mismatchLabelKeys:
+                                        type: array
+                                        items: {type: string}
+                                      labelSelector:
+                                        type: object
+                                        properties:
+                                          matchLabels:
+                                            type: object
+                                            additionalProperties: {type: string}
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              required: [key, operator]
+                                              properties:
+                                                key: {type: string}
+                                                operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
+                                                values:
+                                                  type: array
+                                                  items: {type: string}
+                        topologySpreadConstraints:
+                          description: Topology spread constraints of the pods. A constraint without a labelSelector selects this cluster's pods of the same kind, PostgreSQL or storage, and replaces the default best-effort spreading for its topologyKey. Storage copies that already have a zone each do not get it.
+                          type: array
+                          maxItems: 8
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys: [topologyKey, whenUnsatisfiable]
+                          items:
+                            type: object
+                            required: [maxSkew, topologyKey, whenUnsatisfiable]
+                            properties:
+                              maxSkew: {type: integer, format: int32, minimum: 1}
+                              minDomains: {type: integer, format: int32, minimum: 1}
+                              topologyKey: {type: string, minLength: 1}
+                              whenUnsatisfiable: {type: string, enum: [DoNotSchedule, ScheduleAnyway]}
+                              nodeAffinityPolicy: {type: string, enum: [Honor, Ignore]}
+                              nodeTaintsPolicy: {type: string, enum: [Honor, Ignore]}
+                              matchLabelKeys:
+                                type: array
+                                items: {type: string}
+                              labelSelector:
+                                type: object
+                                properties:
+                                  matchLabels:
+                                    type: object
+                                    additionalProperties: {type: string}
+                                  matchExpressions:
+                                    type: array
+                                    items:
+                                      type: object
+                                      required: [key, operator]
+                                      properties:
+                                        key: {type: string}
+                                        operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
+                                        values:
+                                          type: array
+                                          items: {type: string}
+                            x-kubernetes-validations:
+                              - rule: '!has(self.minDomains) || self.whenUnsatisfiable == "DoNotSchedule"'
+                                message: "minDomains needs whenUnsatisfiable DoNotSchedule: write that, or remove minDomains"
                     podTemplate: &podTemplate
                       description: Additions to the pods. Containers without a securityContext get one that meets the restricted Pod Security level. A change replaces the pods.
                       type: object
@@ -867,7 +1251,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
-                          x-kubernetes-validations: [*memoryForm]
+                          x-kubernetes-validations: [*memoryForm, *cpuForm]
                         limits:
                           description: Resource limits of the container.
                           type: object
@@ -875,7 +1259,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
-                          x-kubernetes-validations: [*memoryForm]
+                          x-kubernetes-validations: [*memoryForm, *cpuForm]
                     releasePodAfter:
                       description: How long the primary sleeps before its pod is deleted, such as 30m, or never. A client then waits for a new pod. A cluster with replicas keeps the pod.
                       type: string
@@ -1037,7 +1421,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
-                          x-kubernetes-validations: [*memoryForm]
+                          x-kubernetes-validations: [*memoryForm, *cpuForm]
                         limits:
                           description: Resource limits of the container.
                           type: object
@@ -1045,7 +1429,11 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
-                          x-kubernetes-validations: [*memoryForm]
+                          x-kubernetes-validations: [*memoryForm, *cpuForm]
+                    scheduling:
+                      description: Scheduling constraints for the storage pods. Each field that is set replaces the same field of spec.scheduling.
+                      type: object
+                      properties: *scheduling
                     podTemplate: *podTemplate
                   x-kubernetes-validations:
                     - rule: "!has(self.pageCopies) || self.copies >= self.pageCopies"
@@ -1244,7 +1632,55 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 253
+                            s3Credentials: &s3Credentials
+                              description: In place of secretName, the S3 keys under any names, also in several Secrets. A change of their values takes effect within two minutes.
+                              type: object
+                              required: [accessKeyId, secretAccessKey]
+                              properties:
+                                accessKeyId:
+                                  description: The access key's ID.
+                                  type: object
+                                  required: [name, key]
+                                  properties: &secretEntry
+                                    name:
+                                      description: Name of the Secret, in the same namespace.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                      x-kubernetes-validations: [*objectForm]
+                                    key:
+                                      description: Key in the Secret.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                      x-kubernetes-validations:
+                                        - rule: self.matches(r'^[-._A-Za-z0-9]+$')
+                                          message: write the key of a Secret, in letters, digits, dashes, dots and underscores, such as access-key-id
+                                secretAccessKey: {description: The secret access key., type: object, required: [name, key], properties: *secretEntry}
+                                sessionToken: {description: The token of temporary keys., type: object, required: [name, key], properties: *secretEntry}
+                            azureCredentials: &azureCredentials
+                              description: In place of secretName, the key of an Azure storage account under any name.
+                              type: object
+                              required: [storageKey]
+                              properties:
+                                storageKey: {description: The account key., type: object, required: [name, key], properties: *secretEntry}
+                            encryptionKey: &encryptionKey
+                              description: In place of encryptionSecretName, the archive's encryption key under any name.
+                              type: object
+                              required: [name, key]
+                              properties: *secretEntry
+                            endpointCA: &endpointCA
+                              description: In place of caSecretName, the private CA of the server's certificate under any name.
+                              type: object
+                              required: [name, key]
+                              properties: *secretEntry
                           x-kubernetes-validations: &sourceStoreRules
+                            - &oneSourceEach
+                              rule: '!(has(self.secretName) && (has(self.s3Credentials) || has(self.azureCredentials))) && !(has(self.encryptionSecretName) && has(self.encryptionKey)) && !(has(self.caSecretName) && has(self.endpointCA))'
+                              message: the object store names a key twice; write either secretName or the credentials, either encryptionSecretName or encryptionKey, and either caSecretName or endpointCA
+                            - &credentialsFit
+                              rule: "self.url.startsWith('azure://') ? !has(self.s3Credentials) : !has(self.azureCredentials)"
+                              message: the credentials are for another kind of object store; write s3Credentials for s3://, and azureCredentials for azure://
                             - rule: has(self.endpoint) || has(self.region) || self.url.startsWith('azure://')
                               message: the object store has neither region nor endpoint; write region for Amazon S3, endpoint for any other server
                             - rule: "!has(self.region) || !self.url.startsWith('azure://')"
@@ -1500,12 +1936,18 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 253
+                    s3Credentials: *s3Credentials
+                    azureCredentials: *azureCredentials
+                    encryptionKey: *encryptionKey
+                    endpointCA: *endpointCA
                   x-kubernetes-validations:
+                    - *oneSourceEach
+                    - *credentialsFit
                     - rule: has(self.endpoint) || has(self.region) || self.url.startsWith('azure://')
                       message: the object store has neither region nor endpoint; write region for Amazon S3, endpoint for any other server
                     - rule: "!has(self.region) || !self.url.startsWith('azure://')"
                       message: an Azure account has its own region; remove region from the object store
-                    - rule: self.url != oldSelf.url || has(self.encryptionSecretName) == has(oldSelf.encryptionSecretName)
+                    - rule: self.url != oldSelf.url || (has(self.encryptionSecretName) || has(self.encryptionKey)) == (has(oldSelf.encryptionSecretName) || has(oldSelf.encryptionKey))
                       message: the encryption of an existing archive cannot change; write another url together with the changed encryptionSecretName
                     - rule: "!has(self.kmsKeyId) || (has(self.serverSideEncryption) && self.serverSideEncryption != 'AES256')"
                       message: spec.objectStore.kmsKeyId has no effect without encryption by KMS; write aws:kms in serverSideEncryption, or remove kmsKeyId
@@ -1560,354 +2002,9 @@ spec:
                     - rule: '!(has(self.issuerRef) && has(self.secretName))'
                       message: spec.tls names an issuer and a Secret with a certificate; write issuerRef or secretName, not both
                 scheduling:
-                  description: Scheduling constraints for all pods of the cluster, in addition to the zones of the copies.
+                  description: Scheduling constraints for all pods of the cluster, in addition to the zones of the copies. spec.compute.scheduling and spec.storage.scheduling replace single fields.
                   type: object
-                  properties:
-                    nodeSelector:
-                      description: Labels that a node must have.
-                      type: object
-                      additionalProperties:
-                        type: string
-                        maxLength: 63
-                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
-                    priorityClassName:
-                      description: PriorityClass of the pods.
-                      type: string
-                    tolerations:
-                      description: Tolerations of the pods.
-                      type: array
-                      items:
-                        type: object
-                        properties:
-                          key: {type: string}
-                          operator: {type: string, enum: [Exists, Equal]}
-                          value: {type: string}
-                          effect: {type: string, enum: [NoSchedule, PreferNoSchedule, NoExecute]}
-                          tolerationSeconds: {type: integer, format: int64}
-                    nodeAffinity:
-                      description: Node affinity of the pods.
-                      type: object
-                      properties:
-                        requiredDuringSchedulingIgnoredDuringExecution:
-                          type: object
-                          required: [nodeSelectorTerms]
-                          properties:
-                            nodeSelectorTerms:
-                              type: array
-                              items:
-                                type: object
-                                properties:
-                                  matchExpressions:
-                                    type: array
-                                    items:
-                                      type: object
-                                      required: [key, operator]
-                                      properties:
-                                        key: {type: string}
-                                        operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]}
-                                        values:
-                                          type: array
-                                          items: {type: string}
-                                  matchFields:
-                                    type: array
-                                    items:
-                                      type: object
-                                      required: [key, operator]
-                                      properties:
-                                        key: {type: string}
-                                        operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]}
-                                        values:
-                                          type: array
-                                          items: {type: string}
-                        preferredDuringSchedulingIgnoredDuringExecution:
-                          type: array
-                          items:
-                            type: object
-                            required: [weight, preference]
-                            properties:
-                              weight: {type: integer, format: int32, minimum: 1, maximum: 100}
-                              preference:
-                                type: object
-                                properties:
-                                  matchExpressions:
-                                    type: array
-                                    items:
-                                      type: object
-                                      required: [key, operator]
-                                      properties:
-                                        key: {type: string}
-                                        operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]}
-                                        values:
-                                          type: array
-                                          items: {type: string}
-                                  matchFields:
-                                    type: array
-                                    items:
-                                      type: object
-                                      required: [key, operator]
-                                      properties:
-                                        key: {type: string}
-                                        operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]}
-                                        values:
-                                          type: array
-                                          items: {type: string}
-                    podAffinity:
-                      description: Affinity of the pods to other pods.
-                      type: object
-                      properties:
-                        requiredDuringSchedulingIgnoredDuringExecution:
-                          type: array
-                          items:
-                            type: object
-                            required: [topologyKey]
-                            properties:
-                              topologyKey: {type: string, minLength: 1}
-                              namespaces:
-                                type: array
-                                items: {type: string}
-                              namespaceSelector:
-                                type: object
-                                properties:
-                                  matchLabels:
-                                    type: object
-                                    additionalProperties: {type: string}
-                                  matchExpressions:
-                                    type: array
-                                    items:
-                                      type: object
-                                      required: [key, operator]
-                                      properties:
-                                        key: {type: string}
-                                        operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
-                                        values:
-                                          type: array
-                                          items: {type: string}
-                              matchLabelKeys:
-                                type: array
-                                items: {type: string}
-                              mismatchLabelKeys:
-                                type: array
-                                items: {type: string}
-                              labelSelector:
-                                type: object
-                                properties:
-                                  matchLabels:
-                                    type: object
-                                    additionalProperties: {type: string}
-                                  matchExpressions:
-                                    type: array
-                                    items:
-                                      type: object
-                                      required: [key, operator]
-                                      properties:
-                                        key: {type: string}
-                                        operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
-                                        values:
-                                          type: array
-                                          items: {type: string}
-                        preferredDuringSchedulingIgnoredDuringExecution:
-                          type: array
-                          items:
-                            type: object
-                            required: [weight, podAffinityTerm]
-                            properties:
-                              weight: {type: integer, format: int32, minimum: 1, maximum: 100}
-                              podAffinityTerm:
-                                type: object
-                                required: [topologyKey]
-                                properties:
-                                  topologyKey: {type: string, minLength: 1}
-                                  namespaces:
-                                    type: array
-                                    items: {type: string}
-                                  namespaceSelector:
-                                    type: object
-                                    properties:
-                                      matchLabels:
-                                        type: object
-                                        additionalProperties: {type: string}
-                                      matchExpressions:
-                                        type: array
-                                        items:
-                                          type: object
-                                          required: [key, operator]
-                                          properties:
-                                            key: {type: string}
-                                            operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
-                                            values:
-                                              type: array
-                                              items: {type: string}
-                                  matchLabelKeys:
-                                    type: array
-                                    items: {type: string}
-                                  mismatchLabelKeys:
-                                    type: array
-                                    items: {type: string}
-                                  labelSelector:
-                                    type: object
-                                    properties:
-                                      matchLabels:
-                                        type: object
-                                        additionalProperties: {type: string}
-                                      matchExpressions:
-                                        type: array
-                                        items:
-                                          type: object
-                                          required: [key, operator]
-                                          properties:
-                                            key: {type: string}
-                                            operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
-                                            values:
-                                              type: array
-                                              items: {type: string}
-                    podAntiAffinity:
-                      description: Anti-affinity of the pods to other pods, in addition to that among themselves.
-                      type: object
-                      properties:
-                        requiredDuringSchedulingIgnoredDuringExecution:
-                          type: array
-                          items:
-                            type: object
-                            required: [topologyKey]
-                            properties:
-                              topologyKey: {type: string, minLength: 1}
-                              namespaces:
-                                type: array
-                                items: {type: string}
-                              namespaceSelector:
-                                type: object
-                                properties:
-                                  matchLabels:
-                                    type: object
-                                    additionalProperties: {type: string}
-                                  matchExpressions:
-                                    type: array
-                                    items:
-                                      type: object
-                                      required: [key, operator]
-                                      properties:
-                                        key: {type: string}
-                                        operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
-                                        values:
-                                          type: array
-                                          items: {type: string}
-                              matchLabelKeys:
-                                type: array
-                                items: {type: string}
-                              mismatchLabelKeys:
-                                type: array
-                                items: {type: string}
-                              labelSelector:
-                                type: object
-                                properties:
-                                  matchLabels:
-                                    type: object
-                                    additionalProperties: {type: string}
-                                  matchExpressions:
-                                    type: array
-                                    items:
-                                      type: object
-                                      required: [key, operator]
-                                      properties:
-                                        key: {type: string}
-                                        operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
-                                        values:
-                                          type: array
-                                          items: {type: string}
-                        preferredDuringSchedulingIgnoredDuringExecution:
-                          type: array
-                          items:
-                            type: object
-                            required: [weight, podAffinityTerm]
-                            properties:
-                              weight: {type: integer, format: int32, minimum: 1, maximum: 100}
-                              podAffinityTerm:
-                                type: object
-                                required: [topologyKey]
-                                properties:
-                                  topologyKey: {type: string, minLength: 1}
-                                  namespaces:
-                                    type: array
-                                    items: {type: string}
-                                  namespaceSelector:
-                                    type: object
-                                    properties:
-                                      matchLabels:
-                                        type: object
-                                        additionalProperties: {type: string}
-                                      matchExpressions:
-                                        type: array
-                                        items:
-                                          type: object
-                                          required: [key, operator]
-                                          properties:
-                                            key: {type: string}
-                                            operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
-                                            values:
-                                              type: array
-                                              items: {type: string}
-                                  matchLabelKeys:
-                                    type: array
-                                    items: {type: string}
-                                  mismatchLabelKeys:
-                                    type: array
-                                    items: {type: string}
-                                  labelSelector:
-                                    type: object
-                                    properties:
-                                      matchLabels:
-                                        type: object
-                                        additionalProperties: {type: string}
-                                      matchExpressions:
-                                        type: array
-                                        items:
-                                          type: object
-                                          required: [key, operator]
-                                          properties:
-                                            key: {type: string}
-                                            operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
-                                            values:
-                                              type: array
-                                              items: {type: string}
-                    topologySpreadConstraints:
-                      description: Topology spread constraints of the pods. A constraint without a labelSelector selects this cluster's pods of the same kind, PostgreSQL or storage, and replaces the default best-effort spreading for its topologyKey. Storage copies that already have a zone each do not get it.
-                      type: array
-                      maxItems: 8
-                      x-kubernetes-list-type: map
-                      x-kubernetes-list-map-keys: [topologyKey, whenUnsatisfiable]
-                      items:
-                        type: object
-                        required: [maxSkew, topologyKey, whenUnsatisfiable]
-                        properties:
-                          maxSkew: {type: integer, format: int32, minimum: 1}
-                          minDomains: {type: integer, format: int32, minimum: 1}
-                          topologyKey: {type: string, minLength: 1}
-                          whenUnsatisfiable: {type: string, enum: [DoNotSchedule, ScheduleAnyway]}
-                          nodeAffinityPolicy: {type: string, enum: [Honor, Ignore]}
-                          nodeTaintsPolicy: {type: string, enum: [Honor, Ignore]}
-                          matchLabelKeys:
-                            type: array
-                            items: {type: string}
-                          labelSelector:
-                            type: object
-                            properties:
-                              matchLabels:
-                                type: object
-                                additionalProperties: {type: string}
-                              matchExpressions:
-                                type: array
-                                items:
-                                  type: object
-                                  required: [key, operator]
-                                  properties:
-                                    key: {type: string}
-                                    operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
-                                    values:
-                                      type: array
-                                      items: {type: string}
-                        x-kubernetes-validations:
-                          - rule: '!has(self.minDomains) || self.whenUnsatisfiable == "DoNotSchedule"'
-                            message: "minDomains needs whenUnsatisfiable DoNotSchedule: write that, or remove minDomains"
+                  properties: *scheduling
                 serviceAccountAnnotations:
                   description: Annotations of the pods' ServiceAccount, such as eks.amazonaws.com/role-arn or azure.workload.identity/client-id for object store access without keys. A change replaces the pods one at a time.
                   type: object
@@ -1929,10 +2026,7 @@ spec:
                       additionalProperties:
                         type: string
                         maxLength: 63
-                        x-kubernetes-validations:
-                          - &labelValueForm
-                            rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
-                            message: write letters and digits, with dashes, dots and underscores only between them
+                        x-kubernetes-validations: [*labelValueForm]
                       x-kubernetes-validations:
                         - rule: self.all(k, !k.startsWith('redoubt.dev/') && !k.startsWith('app.kubernetes.io/'))
                           message: labels that begin with redoubt.dev/ or app.kubernetes.io/ are Redoubt's own, by which Services find pods; choose another prefix in spec.podMetadata.labels
@@ -1946,6 +2040,66 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.all(k, !k.startsWith('redoubt.dev/'))
                           message: annotations that begin with redoubt.dev/ are Redoubt's own; choose another prefix in spec.podMetadata.annotations
+                inheritedMetadata:
+                  description: Additional labels and annotations for the cluster's Services, Secrets and claims. Secrets with a private key get only the labels. A change restarts nothing.
+                  type: object
+                  properties:
+                    labels: *extraLabels
+                    annotations: *extraAnnotations
+                services:
+                  description: Additional Services, such as load balancers. The server certificate covers their names. Removing an entry deletes its Service.
+                  type: array
+                  maxItems: 10
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    required: [name]
+                    properties:
+                      name:
+                        description: Name of the Service.
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                            message: write lower-case letters, digits and dashes, with a letter first, such as shop-outside
+                      selectorType:
+                        description: Which of the cluster's own Services it mirrors. rw leads to the primary, ro to the replicas, r to both, and gateway to the gateways.
+                        type: string
+                        enum: [rw, ro, r, gateway]
+                        default: rw
+                      type:
+                        description: Type of the Service.
+                        type: string
+                        enum: [ClusterIP, NodePort, LoadBalancer]
+                        default: ClusterIP
+                      labels: *extraLabels
+                      annotations: *extraAnnotations
+                      nodePort:
+                        description: Port on the nodes. By default, Kubernetes chooses one.
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 65535
+                      externalTrafficPolicy:
+                        description: Local keeps the clients' addresses, which spec.postgres.pgHBA judges.
+                        type: string
+                        enum: [Cluster, Local]
+                      loadBalancerClass:
+                        description: Class of the load balancer. Kubernetes does not let it change.
+                        type: string
+                        minLength: 1
+                        maxLength: 317
+                      loadBalancerSourceRanges:
+                        description: Networks that the load balancer admits, such as 203.0.113.0/24.
+                        type: array
+                        maxItems: 64
+                        items: {type: string, maxLength: 49}
+                    x-kubernetes-validations:
+                      - rule: self.type != 'ClusterIP' || !(has(self.nodePort) || has(self.externalTrafficPolicy))
+                        message: nodePort and externalTrafficPolicy need a Service that is reached from outside; write type NodePort or LoadBalancer, or remove them
+                      - rule: self.type == 'LoadBalancer' || !(has(self.loadBalancerClass) || has(self.loadBalancerSourceRanges))
+                        message: loadBalancerClass and loadBalancerSourceRanges need a load balancer; write type LoadBalancer, or remove them
                 images:
                   description: Images to use instead of the operator's defaults. A change starts a rolling update, with storage first and compute last.
                   type: object
@@ -2151,6 +2305,9 @@ spec:
                       description: Age of the oldest commit that is not archived yet.
                       type: integer
                       format: int64
+                    age:
+                      description: lagSeconds as kubectl get shows it, such as 0s or 5m. It is none until the first backup, and failing if the archive has a fault that the lag does not show.
+                      type: string
                     baseConfirmed:
                       description: Whether the newest base backup was read back and compared with a storage copy.
                       type: boolean
@@ -2202,6 +2359,10 @@ spec:
                         secretName: {description: "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN, or with AZURE_STORAGE_KEY for Azure. A change takes effect within two minutes. Without it, the pods use their cloud identity (spec.serviceAccountAnnotations, EKS Pod Identity or the node's role).", type: string}
                         encryptionSecretName: {description: Secret whose entry "key" is the archive's encryption key., type: string}
                         caSecretName: {description: Secret whose ca.crt holds the private CA of the server's certificate. A change takes effect within two minutes., type: string}
+                        s3Credentials: *s3Credentials
+                        azureCredentials: *azureCredentials
+                        encryptionKey: *encryptionKey
+                        endpointCA: *endpointCA
                     groups:
                       description: New number of protection groups, after a change of spec.storage.groups.
                       type: integer
@@ -2460,6 +2621,10 @@ spec:
                         secretName: {description: "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN, or with AZURE_STORAGE_KEY for Azure. A change takes effect within two minutes. Without it, the pods use their cloud identity (spec.serviceAccountAnnotations, EKS Pod Identity or the node's role).", type: string}
                         encryptionSecretName: {description: Secret whose entry "key" is the archive's encryption key., type: string}
                         caSecretName: {description: Secret whose ca.crt holds the private CA of the server's certificate. A change takes effect within two minutes., type: string}
+                        s3Credentials: *s3Credentials
+                        azureCredentials: *azureCredentials
+                        encryptionKey: *encryptionKey
+                        endpointCA: *endpointCA
                     groups:
                       description: New number of protection groups, after a change of spec.storage.groups.
                       type: integer

@@ -153,6 +153,9 @@ spec:
                         - &memoryForm
                           rule: "!('memory' in self) || type(self['memory']) == int || isQuantity(self['memory'])"
                           message: write memory as a quantity such as 512Mi or 4Gi
+                        - &cpuForm
+                          rule: "!('cpu' in self) || type(self['cpu']) == int || isQuantity(self['cpu'])"
+                          message: write cpu as a quantity such as 500m or 2
                     limits:
                       description: Resource limits of the container.
                       type: object
@@ -160,7 +163,7 @@ spec:
                         x-kubernetes-int-or-string: true
                         anyOf: [{type: integer}, {type: string}]
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
-                      x-kubernetes-validations: [*memoryForm]
+                      x-kubernetes-validations: [*memoryForm, *cpuForm]
                 gateway:
                   description: The gateways of the clusters that set spec.gateway.shared. They run while there is such a cluster.
                   default: {}
@@ -184,7 +187,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
-                          x-kubernetes-validations: [*memoryForm]
+                          x-kubernetes-validations: [*memoryForm, *cpuForm]
                         limits:
                           description: Resource limits of the container.
                           type: object
@@ -192,7 +195,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
-                          x-kubernetes-validations: [*memoryForm]
+                          x-kubernetes-validations: [*memoryForm, *cpuForm]
                 image:
                   description: Image of the nodes and gateways. Defaults to the operator's storage image.
                   type: string
@@ -213,10 +216,13 @@ spec:
                 nodeSelector:
                   description: Labels that a Kubernetes node must have.
                   type: object
+                  maxProperties: 64
                   additionalProperties:
                     type: string
                     maxLength: 63
-                    pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                    x-kubernetes-validations:
+                      - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                        message: write letters and digits, with dashes, dots and underscores only between them
                 tolerations:
                   description: Tolerations of the pods.
                   type: array

@@ -2,6 +2,7 @@ using k8s.Models;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
 
 namespace Redoubt.Operator.Planning;
 
@@ -57,9 +58,11 @@ internal static class ArchitecturePlan
             return null;
         }
 
-        var admitted = draft.Snapshot.Nodes.Where(node => Zones.Admits(draft.Spec, node)).ToList();
-        return Excludes(draft.Spec.Scheduling, needed) || (admitted.Count > 0 && admitted.TrueForAll(node => IsOther(node, needed)))
-            ? $"the data of PostgreSQL 17 was written on {needed}, and the cluster may use no such node: add one, change spec.scheduling, "
+        var scheduling = draft.Spec.SchedulingOf(Names.Compute);
+        var admitted = draft.Snapshot.Nodes.Where(node => Zones.Admits(scheduling, node)).ToList();
+        return Excludes(scheduling, needed) || (admitted.Count > 0 && admitted.TrueForAll(node => IsOther(node, needed)))
+            ? $"the data of PostgreSQL 17 was written on {needed}, and the cluster may use no such node: add one, "
+                + $"change {draft.Spec.SchedulingField(Names.Compute)}, "
                 + $"or set {Variables.AnyArchitecture}: 1 in spec.settings and rebuild the trigram indexes"
             : null;
     }

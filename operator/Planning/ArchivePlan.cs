@@ -69,7 +69,7 @@ internal static class ArchivePlan
         if (WindowReport.Common(groups) is not { } window)
         {
             // While a group has no writer, what was last seen stays.
-            return new ArchiveStatus { FromLsn = old?.FromLsn, FromTime = old?.FromTime, Lsn = old?.Lsn, Time = old?.Time, LagSeconds = lag, BaseConfirmed = old?.BaseConfirmed, EstimatedRestoreSeconds = estimate };
+            return new ArchiveStatus { FromLsn = old?.FromLsn, FromTime = old?.FromTime, Lsn = old?.Lsn, Time = old?.Time, LagSeconds = lag, Age = BackupAge(draft, old?.Lsn, lag), BaseConfirmed = old?.BaseConfirmed, EstimatedRestoreSeconds = estimate };
         }
 
         // Times are cut to seconds, towards the inside of the window.
@@ -80,10 +80,23 @@ internal static class ArchivePlan
             Lsn = window.To,
             Time = Seconds(window.ToTime),
             LagSeconds = lag,
+            Age = BackupAge(draft, window.To, lag),
             BaseConfirmed = window.BaseConfirmed,
             EstimatedRestoreSeconds = window.To is null ? null : estimate,
         };
     }
+
+    /// <summary>In the units of kubectl's own ages. An idle cluster's backup has all its commits, and so does not age.</summary>
+    private static string? BackupAge(PlanDraft draft, string? restorable, long? lag) => lag switch
+    {
+        _ when draft.Problems.Exists(p => p.Reason is Mismatch or NotRestorable || (p.Reason == Behind && lag is not > 0)) => "failing",
+        _ when restorable is null => "none",
+        null => null,
+        < 120 => $"{lag}s",
+        < 2 * 3600 => $"{lag / 60}m",
+        < 2 * 86400 => $"{lag / 3600}h",
+        _ => $"{lag / 86400}d",
+    };
 
     private static string? Seconds(DateTimeOffset? time) => time?.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
 

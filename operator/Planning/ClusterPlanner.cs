@@ -99,6 +99,7 @@ public static class ClusterPlanner
         PodMetadataPlan.Plan(draft);
         draft.Steps.AddRange(ZoneFile.Fill(snapshot.Pods, snapshot.Nodes, draft.Spec));
         RetentionPlan.Plan(draft);
+        Access.InheritedMetadataPlan.Plan(draft);
         NodeOpinionPlan.Check(draft);
         PlacementPlan.Check(draft);
         SlowCopyPlan.Check(draft);

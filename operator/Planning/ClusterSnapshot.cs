@@ -104,6 +104,11 @@ public sealed record ClusterSnapshot
 
     public IReadOnlyList<V1Secret> Secrets { get; init; } = [];
 
+    /// <summary>The user's Secrets that the spec names, as far as they have been read. Null stands for one that does not exist.</summary>
+    public IReadOnlyDictionary<string, V1Secret?> UserSecrets { get; init; } = new Dictionary<string, V1Secret?>();
+
+    public IReadOnlyList<V1Service> Services { get; init; } = [];
+
     /// <summary>All nodes; empty when the operator may not see nodes.</summary>
     public IReadOnlyList<V1Node> Nodes { get; init; } = [];
     public IReadOnlyList<V1StorageClass> StorageClasses { get; init; } = [];

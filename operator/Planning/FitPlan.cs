@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Operator.Planning.Builders;
 using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning;
@@ -46,10 +47,11 @@ internal static class FitPlan
             return null;
         }
 
-        var places = nodes.Where(n => Zones.IsSelected(draft.Spec, n)).ToList();
+        var (scheduling, field) = (draft.Spec.SchedulingOf(pod.Role()), draft.Spec.SchedulingField(pod.Role()));
+        var places = nodes.Where(n => Zones.IsSelected(scheduling, n)).ToList();
         if (places.Count == 0)
         {
-            return "no node matches spec.scheduling.nodeSelector and spec.scheduling.tolerations: fix them, or label the nodes";
+            return $"no node matches {field}.nodeSelector and {field}.tolerations: fix them, or label the nodes";
         }
 
         if (pod.Spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution is { NodeSelectorTerms: { } terms })
@@ -57,7 +59,7 @@ internal static class FitPlan
             places = [.. places.Where(n => terms.Any(t => Zones.IsMet(t, n)))];
             if (places.Count == 0)
             {
-                return "no node matches spec.scheduling.nodeAffinity: fix it, or label the nodes";
+                return $"no node matches {field}.nodeAffinity: fix it, or label the nodes";
             }
         }
 
@@ -70,7 +72,7 @@ internal static class FitPlan
             }
         }
 
-        return pod.Role() == Names.Storage && draft.Spec.Storage.AntiAffinity == "Required" && nodes.Count(n => Zones.Admits(draft.Spec, n)) is var count && count < draft.Shape.Copies
+        return pod.Role() == Names.Storage && draft.Spec.Storage.AntiAffinity == "Required" && nodes.Count(n => Zones.Admits(scheduling, n)) is var count && count < draft.Shape.Copies
             ? $"spec.storage.antiAffinity is Required, and {Plural.Of(draft.Shape.Copies, "copy", "copies")} cannot be on {Plural.Of(count, "node")}: set it to Preferred, or add nodes" : null;
     }
 }

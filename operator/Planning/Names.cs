@@ -213,7 +213,6 @@ public static class Names
     public static string BranchUser(Control.Resources.DatabaseCluster cluster, string role, string branch) =>
         $"{role}.{branch}{(cluster.Status?.Gateway?.StoragePool is not null ? $".{cluster.Metadata.Name}.{cluster.Metadata.NamespaceProperty}" : "")}";
 
-    public static string RolesSecret(string cluster) => cluster + "-roles";
     public static string AuthoritySecret(string cluster) => cluster + "-ca";
 
     /// <summary>cert-manager's Certificate for PostgreSQL, and the Secret that comes of it.</summary>

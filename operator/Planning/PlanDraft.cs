@@ -299,10 +299,18 @@ public sealed class PlanDraft
     /// <summary>What a suggested command needs so that it means no cluster of another namespace.</summary>
     public string Place => $"-n {Cluster.Metadata.NamespaceProperty}";
 
-    public void Apply(IKubernetesObject<V1ObjectMeta> value, bool optional = false) => Steps.Add(new PlanStep.Apply(value, optional)
+    /// <summary>A Secret that has the cluster's labels; null if there is none of that name.</summary>
+    public V1Secret? Secret(string name) => Snapshot.Secrets.FirstOrDefault(s => s.Metadata.Name == name);
+
+    public void Apply(IKubernetesObject<V1ObjectMeta> value, bool optional = false)
     {
-        Read = value is V1Secret ? Snapshot.Secrets.FirstOrDefault(s => s.Metadata.Name == value.Metadata.Name)?.Metadata : null,
-    });
+        Access.InheritedMetadataPlan.Put(Spec, value);
+        Steps.Add(new PlanStep.Apply(value, optional) { Read = value is V1Secret ? Secret(value.Metadata.Name)?.Metadata : null });
+        foreach (var mirror in value is V1Service service ? Access.ExtraServicesPlan.MirrorsOf(this, service) : [])
+        {
+            Apply(mirror);
+        }
+    }
 
     /// <param name="value">The object.</param>
     /// <param name="why">The reason in words for the log.</param>
@@ -315,6 +323,7 @@ public sealed class PlanDraft
             ArchitecturePlan.Pin(pod, pod.IsCompute() ? ArchitecturePlan.Needed(this) : null);
         }
 
+        Access.InheritedMetadataPlan.Put(Spec, value);
         Steps.Add(new PlanStep.Create(value, why) { Told = told });
     }
 

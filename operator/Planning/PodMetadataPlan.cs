@@ -39,13 +39,13 @@ internal static partial class PodMetadataPlan
         }
     }
 
-    private static IEnumerable<string> Bad(IDictionary<string, string>? wanted) => (wanted ?? new Dictionary<string, string>()).Keys.Where(k => !Key().IsMatch(k));
+    public static IEnumerable<string> Bad(IDictionary<string, string>? wanted) => (wanted ?? new Dictionary<string, string>()).Keys.Where(k => !Key().IsMatch(k));
 
     private static Dictionary<string, string?> Missing(IDictionary<string, string>? has, IDictionary<string, string>? wanted) =>
         (wanted ?? new Dictionary<string, string>()).Where(w => Key().IsMatch(w.Key) && (has is null || !has.TryGetValue(w.Key, out var value) || value != w.Value))
             .ToDictionary(w => w.Key, w => (string?)w.Value);
 
-    private static IDictionary<string, string>? With(IDictionary<string, string>? own, IDictionary<string, string>? wanted)
+    public static IDictionary<string, string>? With(IDictionary<string, string>? own, IDictionary<string, string>? wanted)
     {
         foreach (var (key, value) in (wanted ?? new Dictionary<string, string>()).Where(w => Key().IsMatch(w.Key)))
         {

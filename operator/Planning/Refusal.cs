@@ -27,6 +27,15 @@ public sealed record Refusal(StepSubject Subject, int Times, KubeApiException Er
         : Subject == StepSubject.Promotion
             || new[] { ResourceType.Claims, ResourceType.ServiceAccounts, ResourceType.Secrets, ResourceType.ConfigMaps }.Any(Subject.Writes);
 
+    /// <summary>A Secret that has the name of one of the operator's is usually there to supply a password.</summary>
+    private string PasswordAdvice => (Subject.Writes(ResourceType.Secrets), Subject.Name.Split('-')[^1]) switch
+    {
+        (true, "app") => $". To use its password, write spec.database.passwordSecret: {{name: {Subject.Name}}}",
+        (true, "superuser") => $". To use its password, write spec.superuserSecret: {{name: {Subject.Name}}}",
+        (true, "roles") => $". To use its passwords, give each role passwordSecret: {{name: {Subject.Name}, key: KEY}}",
+        _ => "",
+    };
+
     /// <summary>Reason in one word and a sentence that says the way back.</summary>
     public Problem ToProblem(DatabaseClusterSpec spec)
     {
@@ -42,7 +51,7 @@ public sealed record Refusal(StepSubject Subject, int Times, KubeApiException Er
         bool Says(string words) => message.Contains(words, StringComparison.OrdinalIgnoreCase);
         return Error.IsNotFound && Subject.Writes(ResourceType.Certificates)
                 ? new Problem("ServerCertificate", "This Kubernetes cluster has no cert-manager, which spec.tls.issuerRef requires: install it, or remove issuerRef", blocks)
-            : Error.Reason == "NameTaken" ? new Problem("NameTaken", message, blocks)
+            : Error.Reason == "NameTaken" ? new Problem("NameTaken", message + PasswordAdvice, blocks)
             : Error.Causes.Contains("NamespaceTerminating") || Says("because it is being terminated")
                 ? new Problem("NamespaceTerminating", "The namespace is being deleted, so nothing can be created in it", blocks)
             : Says("exceeded quota") || Says("failed quota")

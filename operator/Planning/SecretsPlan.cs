@@ -1,5 +1,6 @@
 using System.Text;
 using k8s.Models;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
 
@@ -16,10 +17,12 @@ internal static class SecretsPlan
     public static void Plan(PlanDraft draft)
     {
         var cluster = draft.Cluster;
-        var superuser = Keep(draft, Names.SuperuserSecret(draft.Name), s => SecretBuilder.Superuser(cluster, s, draft.Authorities));
-        var app = Keep(draft, Names.AppSecret(draft.Name), s => SecretBuilder.App(cluster, s, draft.Authorities));
-        KeepRoles(draft);
-        draft.SecretsHash = superuser is null || app is null ? null : HashOf(draft, superuser, app);
+        var superuser = Keep(
+            draft, cluster.SuperuserSecret(), "postgres", draft.Spec.SuperuserSecret, s => SecretBuilder.Superuser(cluster, s, draft.Authorities));
+        var app = Keep(
+            draft, cluster.AppSecret(), draft.Spec.Database.Owner, draft.Spec.AppPasswordSecret(), s => SecretBuilder.App(cluster, s, draft.Authorities));
+        var roles = Access.RoleSecretsPlan.Plan(draft, app);
+        draft.SecretsHash = superuser is null || app is null ? null : PodParts.Hash(superuser + '\0' + app + roles);
         HandOver(draft);
     }
 
@@ -37,16 +40,27 @@ internal static class SecretsPlan
         secret?.Data is { } data && data.TryGetValue(Key, out var value) && value.AsSpan().TrimEnd("\r\n"u8).Length > 0 ? Encoding.UTF8.GetString(value) : null;
 
     /// <returns>The password in force from now on; null when it is not known before the Secret is made.</returns>
-    private static string? Keep(PlanDraft draft, string name, Func<string, V1Secret> build)
+    private static string? Keep(PlanDraft draft, string name, string role, PasswordSecretSpec? source, Func<string, V1Secret> build)
     {
-        var existing = draft.Snapshot.Secrets.FirstOrDefault(s => s.Metadata.Name == name);
+        var existing = draft.Secret(name);
+        var known = draft.Snapshot.LostPasswords.GetValueOrDefault(name) ?? PasswordIn(draft.Secret(ClusterSecrets.OtherName(name)));
+        if (source is not null)
+        {
+            if (Access.OwnPasswords.Of(draft, role, source, PasswordIn(existing) ?? known) is { } own)
+            {
+                draft.Apply(build(own));
+            }
+
+            // The kubelet is told of a new password by the next plan, when its own cache has the Secret too.
+            return PasswordIn(existing);
+        }
+
         if (PasswordIn(existing) is { } text)
         {
             draft.Apply(build(text));
             return text;
         }
 
-        var known = draft.Snapshot.LostPasswords.GetValueOrDefault(name);
         var restored = known ?? draft.Snapshot.NewPassword();
         if (existing is null)
         {
@@ -63,38 +77,6 @@ internal static class SecretsPlan
         draft.Event("SecretRenewed", $"Secret {name} had no password and gets {(known is null ? "a new one" : "the last one back")}", warning: true);
         return restored;
     }
-
-    /// <summary>Declared roles that may log in have a password each; the application's own has its Secret.</summary>
-    private static List<string> RolesWithPassword(PlanDraft draft) =>
-        [.. (draft.Spec.Roles ?? []).Where(r => r.Login && r.Name != draft.Spec.Database.Owner).Select(r => r.Name)];
-
-    private static void KeepRoles(PlanDraft draft)
-    {
-        var roles = RolesWithPassword(draft);
-        if (roles.Count == 0)
-        {
-            return;
-        }
-
-        var existing = Roles(draft);
-        var secret = SecretBuilder.Roles(draft.Cluster, roles.ToDictionary(r => r, r => Text(existing, r) ?? draft.Snapshot.NewPassword()));
-        if (existing is null)
-        {
-            draft.Create(secret, $"{secret.Metadata.Name} is missing");
-        }
-        else
-        {
-            draft.Apply(secret);
-        }
-    }
-
-    private static V1Secret? Roles(PlanDraft draft) => draft.Snapshot.Secrets.FirstOrDefault(s => s.Metadata.Name == Names.RolesSecret(draft.Name));
-
-    private static string? Text(V1Secret? secret, string key) => secret?.Data is { } data && data.TryGetValue(key, out var value) && value.Length > 0 ? Encoding.UTF8.GetString(value) : null;
-
-    /// <summary>Of all passwords that the compute pod sees.</summary>
-    private static string HashOf(PlanDraft draft, string superuser, string app) =>
-        PodParts.Hash(superuser + '\0' + app + string.Concat(RolesWithPassword(draft).Select(r => '\0' + r + '\0' + Text(Roles(draft), r))));
 
     private static V1Pod? Current(PlanDraft draft) => draft.ComputePods.LastOrDefault(p => !p.IsTerminating() && !p.IsTerminal());
 

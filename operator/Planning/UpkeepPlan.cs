@@ -15,6 +15,7 @@ internal static class UpkeepPlan
         SecretsPlan.Plan(draft);
         ParametersPlan.Plan(draft);
         draft.Apply(ServiceBuilder.Storage(cluster));
+        Access.ExtraServicesPlan.Plan(draft);
         draft.Tenancy.Plan();
         draft.Apply(PolicyBuilder.StorageDisruptions(cluster, DrainPlan.MinAvailable(draft), DrainPlan.HoldsForKept(draft)));
         draft.Apply(PolicyBuilder.StorageNetwork(cluster, options.Namespace));

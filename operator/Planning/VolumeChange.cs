@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using k8s;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
 using Redoubt.Processes;
 
@@ -12,7 +13,8 @@ internal static class VolumeChange
 {
     /// <summary>Why the copies of two volumes cannot run side by side; null: they can.</summary>
     public static string? TooFewNodes(PlanDraft draft) => draft.Spec.Storage.AntiAffinity == "Required"
-        && draft.Snapshot.Nodes.Count(n => Zones.Admits(draft.Spec, n)) is > 0 and var nodes && nodes < 2 * draft.Shape.Copies
+        && draft.Snapshot.Nodes.Count(n => Zones.Admits(draft.Spec.SchedulingOf(Names.Storage), n)) is > 0 and var nodes
+        && nodes < 2 * draft.Shape.Copies
             ? $"the old and the new copies run side by side until all pages are copied, which makes {2 * draft.Shape.Copies} pods "
                 + $"on {Plural.Of(nodes, "node")}: set spec.storage.antiAffinity to Preferred"
             : null;

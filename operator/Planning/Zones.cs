@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
 
 namespace Redoubt.Operator.Planning;
 
@@ -17,30 +18,30 @@ public static class Zones
         spec.Storage.Zones is { Count: > 0 } named
             ? [.. named]
             : [.. nodes
-                .Where(n => n.Spec?.Unschedulable != true && Admits(spec, n))
+                .Where(n => n.Spec?.Unschedulable != true && Admits(spec.SchedulingOf(Names.Storage), n))
                 .Select(n => n.Metadata.Label(spec.Storage.TopologyKey))
                 .OfType<string>().Where(z => z.Length > 0).Distinct().Order(StringComparer.Ordinal)];
 
     /// <summary>Whether a node takes pods of the cluster when it is not cordoned.</summary>
-    public static bool Admits(DatabaseClusterSpec spec, V1Node node) => Matches(spec, node) && IsTolerated(node, spec.Scheduling);
+    public static bool Admits(SchedulingSpec? scheduling, V1Node node) => Matches(scheduling, node) && IsTolerated(node, scheduling);
 
     /// <summary>The same by labels alone, whatever taints it has.</summary>
-    public static bool Matches(DatabaseClusterSpec spec, V1Node node) => HasLabels(spec, node)
-        && spec.Scheduling?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution?.NodeSelectorTerms?.Any(t => IsMet(t, node)) != false;
+    public static bool Matches(SchedulingSpec? scheduling, V1Node node) => HasLabels(scheduling, node)
+        && scheduling?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution?.NodeSelectorTerms?.Any(t => IsMet(t, node)) != false;
 
     /// <summary>The same by labels and taints alone, whatever affinity demands.</summary>
-    public static bool IsSelected(DatabaseClusterSpec spec, V1Node node) => HasLabels(spec, node) && IsTolerated(node, spec.Scheduling);
+    public static bool IsSelected(SchedulingSpec? scheduling, V1Node node) => HasLabels(scheduling, node) && IsTolerated(node, scheduling);
 
     /// <summary>Whether a cordon or a taint keeps new pods of the cluster off a node.</summary>
-    public static bool IsClosed(DatabaseClusterSpec spec, V1Node node)
+    public static bool IsClosed(SchedulingSpec? scheduling, V1Node node)
     {
         var cordon = new V1Taint { Key = "node.kubernetes.io/unschedulable", Effect = "NoSchedule" };
-        return !IsTolerated(node, spec.Scheduling)
-            || (node.Spec?.Unschedulable == true && spec.Scheduling?.Tolerations?.Any(o => Tolerates(o, cordon)) != true);
+        return !IsTolerated(node, scheduling)
+            || (node.Spec?.Unschedulable == true && scheduling?.Tolerations?.Any(o => Tolerates(o, cordon)) != true);
     }
 
-    private static bool HasLabels(DatabaseClusterSpec spec, V1Node node) =>
-        spec.Scheduling?.NodeSelector?.All(s => node.Metadata.Label(s.Key) == s.Value) != false;
+    private static bool HasLabels(SchedulingSpec? scheduling, V1Node node) =>
+        scheduling?.NodeSelector?.All(s => node.Metadata.Label(s.Key) == s.Value) != false;
 
     /// <summary>As the scheduler sees it: a term that demands nothing selects no node.</summary>
     public static bool IsMet(V1NodeSelectorTerm term, V1Node node) =>

@@ -49,14 +49,16 @@ public sealed class ClusterController(
         var storage = branchStorage ?? new ClusterStorage(caches);
         var upgrades = new UpgradeCalls(storage, time, stop.Token);
         var dns = new DnsCheck(api, lookUp, time, stop.Token);
+        var userSecrets = new Secrets.UserSecrets(api, log, stop.Token);
         var reconciler = new ClusterReconciler(
             options, caches, new PlanExecutor(api, caches, expectations, refusals, orders, time, log), refusals, new StatusWriter(api, time),
-            events, monitor, gateways, upgrades, expectations, new RecordKeeper(api, expectations, time, log), dns, metrics, time, log);
+            events, monitor, gateways, upgrades, expectations, new RecordKeeper(api, expectations, time, log), dns, userSecrets, metrics, time, log);
         caches.OnChange(queue.Add);
         monitor.Changed += queue.Add;
         gateways.Changed += queue.Add;
         upgrades.Changed += queue.Add;
         dns.Changed += queue.Add;
+        userSecrets.Changed += queue.Add;
 
         var definitions = Definitions.KeepAsync(api, log, stop.Token);
         var tasks = caches.All.Concat([caches.Volumes, caches.Namespaces, caches.Pools, caches.PoolClaims, caches.EndpointSlices]).Select(i => i.RunAsync(stop.Token)).ToList();

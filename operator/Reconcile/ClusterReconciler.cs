@@ -23,7 +23,7 @@ namespace Redoubt.Operator.Reconcile;
 public sealed class ClusterReconciler(
     OperatorOptions options, ObjectCaches caches, PlanExecutor executor, Refusals refusals, StatusWriter statusWriter, EventRecorder events,
     DataPlaneMonitor monitor, GatewayWatcher gateways, UpgradeCalls upgrades, Expectations expectations, RecordKeeper records,
-    DnsCheck dns, OperatorMetrics metrics, TimeProvider time, ILogger log)
+    DnsCheck dns, Secrets.UserSecrets userSecrets, OperatorMetrics metrics, TimeProvider time, ILogger log)
 {
     public static readonly ActivitySource Tracing = new("Redoubt.Operator");
 
@@ -122,6 +122,8 @@ public sealed class ClusterReconciler(
             HistoryPods = caches.Pods.OwnedBy(ObjectCaches.HistoryPartsKey(key)),
             Claims = caches.Claims.OwnedBy(key),
             Secrets = caches.Secrets.OwnedBy(key),
+            UserSecrets = userSecrets.Track(key, cluster.Spec.PasswordSecrets()),
+            Services = caches.Services.OwnedBy(key),
             Volumes = caches.VolumesOf(key),
             Nodes = [.. caches.Nodes.All],
             StorageClasses = [.. caches.StorageClasses.All],
@@ -271,6 +273,7 @@ public sealed class ClusterReconciler(
         statusWriter.Forget(key);
         expectations.Forget(key);
         caches.ForgetSecrets(key);
+        userSecrets.Track(key, []);
         caches.Orphans.Forget(key);
         ClusterSeries.Publish(metrics, key, status: null, []);
         metrics.ClusterReady.RemoveLabelled(key.Namespace, key.Name);

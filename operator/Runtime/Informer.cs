@@ -40,6 +40,9 @@ public sealed class Informer<T>(
     /// <summary>Told the same before the copy changes, for what a reader of the change must find too.</summary>
     public event Action<T?, T?>? Changing;
 
+    /// <summary>Only objects with these fields, such as <c>metadata.name=NAME</c>; null for all.</summary>
+    public string? FieldSelector { get; init; }
+
     public Task Synced => synced.Task;
 
     /// <summary>Completes with <see cref="Synced"/>, or when the server does not know the kind or forbids it.</summary>
@@ -88,7 +91,7 @@ public sealed class Informer<T>(
                 if (version is null)
                 {
                     metrics?.Relists.WithLabels(typeof(T).Name).Inc();
-                    var list = await api.ListAsync<T>(namespaceName, labelSelector, cancel);
+                    var list = await api.ListAsync<T>(namespaceName, labelSelector, cancel, FieldSelector);
                     Replace(list.Items, list.ResourceVersion);
                     version = list.ResourceVersion;
                     synced.TrySetResult();
@@ -96,7 +99,7 @@ public sealed class Informer<T>(
 
                 var began = System.Diagnostics.Stopwatch.StartNew();
                 var any = false;
-                await foreach (var change in api.WatchAsync<T>(namespaceName, labelSelector, version, cancel))
+                await foreach (var change in api.WatchAsync<T>(namespaceName, labelSelector, version, cancel, FieldSelector))
                 {
                     any = true;
                     delay = FirstDelay;

@@ -33,7 +33,7 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
     /// <returns>The objects and the resourceVersion to watch from.</returns>
     /// <exception cref="KubeApiException">The server refused.</exception>
     public async Task<(IReadOnlyList<T> Items, string ResourceVersion)> ListAsync<T>(
-        string? namespaceName, string? labelSelector, CancellationToken cancel)
+        string? namespaceName, string? labelSelector, CancellationToken cancel, string? fieldSelector = null)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         var type = ResourceType.Of<T>();
@@ -41,7 +41,7 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
         string? token = null;
         while (true)
         {
-            var query = new Query().Add("labelSelector", labelSelector).Add("limit", PageSize.ToString()).Add("continue", token);
+            var query = new Query().Add("labelSelector", labelSelector).Add("fieldSelector", fieldSelector).Add("limit", PageSize.ToString()).Add("continue", token);
             using var page = await WithinAsync(PageLimit, cancel, limited => ReadAsync("list", HttpMethod.Get, type.CollectionPath(namespaceName) + query, null, null, limited));
             foreach (var item in page.RootElement.GetProperty("items").EnumerateArray())
             {
@@ -60,11 +60,11 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
     /// <summary>Changes after <paramref name="resourceVersion"/>, with bookmarks, until the server or the network ends the watch.</summary>
     /// <exception cref="KubeApiException">The server refused or sent an error line (410 when the version is too old).</exception>
     public async IAsyncEnumerable<WatchEvent<T>> WatchAsync<T>(
-        string? namespaceName, string? labelSelector, string resourceVersion, [EnumeratorCancellation] CancellationToken cancel)
+        string? namespaceName, string? labelSelector, string resourceVersion, [EnumeratorCancellation] CancellationToken cancel, string? fieldSelector = null)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         var type = ResourceType.Of<T>();
-        var query = new Query().Add("watch", "1").Add("allowWatchBookmarks", "true").Add("labelSelector", labelSelector)
+        var query = new Query().Add("watch", "1").Add("allowWatchBookmarks", "true").Add("labelSelector", labelSelector).Add("fieldSelector", fieldSelector)
             .Add("resourceVersion", resourceVersion).Add("timeoutSeconds", WatchSeconds.ToString());
         using var response = await WithinAsync(
             PageLimit, cancel, limited => SendAsync("watch", HttpMethod.Get, type.CollectionPath(namespaceName) + query, null, null, limited));

@@ -38,7 +38,7 @@ public sealed class LifecycleTests(InstalledFixture installed)
         Assert.Equal(10000L, await database.SqlAsync("select count(*) from t where h = md5(i::text)"));
 
         var line = await Target.KubectlAsync(null, "-n", database.Namespace, "get", "dbc", "demo", "-o", "wide");
-        Assert.Matches(@"NAME +STATUS +SEGMENTS +REPLICAS +EPOCH +AGE +PRIMARY +MESSAGE\ndemo +Ready +1/1 +0/0 +\d+ +\S+ +demo-compute-1 +Ready", line);
+        Assert.Matches(@"NAME +STATUS +SEGMENTS +REPLICAS +VERSION +BACKUP +AGE +EPOCH +PRIMARY +MESSAGE\ndemo +Ready +1/1 +0/0 +17 +\S+ +\d+ +demo-compute-1 +Ready", line);
         var story = await Target.KubectlAsync(null, "-n", database.Namespace, "describe", "dbc", "demo");
         Assert.Contains("Write Quorum", story.Replace("WriteQuorum", "Write Quorum"));
         await database.IsDescribedAsync("Normal +Ready ");

@@ -167,10 +167,12 @@ public static class ClusterAdoption
         }
 
         List<string> secrets =
-            [Names.AuthoritySecret(name), Names.TlsSecret(name, present.Generation), Names.SuperuserSecret(name), Names.AppSecret(name)];
-        if (spec.Roles?.Any(r => r.Login && r.Name != spec.Database.Owner) == true)
+        [
+            Names.AuthoritySecret(name), Names.TlsSecret(name, present.Generation), seen.Cluster.SuperuserSecret(), seen.Cluster.AppSecret(),
+        ];
+        if (spec.Roles?.Any(r => r.HasPassword() && r.Name != spec.Database.Owner) == true)
         {
-            secrets.Add(Names.RolesSecret(name));
+            secrets.Add(seen.Cluster.RolesSecret());
         }
 
         return secrets.Except(seen.Secrets.Select(s => s.Name())).Select(secret => $"Secret {secret}").FirstOrDefault();

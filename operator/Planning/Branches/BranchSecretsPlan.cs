@@ -21,7 +21,7 @@ internal static class BranchSecretsPlan
     public static void Plan(BranchDraft draft)
     {
         // Clients connect to the gateway, which presents the cluster's certificate. So they get the cluster's CA certificates.
-        string authorities = BranchDraft.Text(draft.ClusterSecret(Names.AppSecret(draft.Spec.Cluster)), TlsIdentity.AuthoritiesFile) ?? "";
+        string authorities = BranchDraft.Text(draft.ClusterSecret(draft.Cluster.AppSecret()), TlsIdentity.AuthoritiesFile) ?? "";
         Keep(draft, Names.SuperuserSecret(draft.Name), "postgres", "postgres", authorities);
         Keep(draft, Names.AppSecret(draft.Name), draft.Cluster.Spec.Database.Owner, draft.Cluster.Spec.Database.Name, authorities);
         draft.Status = draft.Status with { SecretName = draft.Secret(Names.AppSecret(draft.Name))?.Metadata.Name };

@@ -50,14 +50,14 @@ public static class ComputePodBuilder
         return PodParts.Hashed(cluster, new V1Pod
         {
             Metadata = metadata.WithIdentityFor((VolumeOrigin.Of(cluster) as VolumeOrigin.Following)?.Store),
-            Spec = PodParts.Spec(cluster, userId) with
+            Spec = PodParts.Spec(cluster, Names.Compute, userId) with
             {
                 RestartPolicy = "Never",
                 TerminationGracePeriodSeconds = 60,
-                Affinity = PodParts.Affinity(cluster, PodParts.NodeAffinity(cluster)),
+                Affinity = PodParts.Affinity(cluster, Names.Compute, PodParts.NodeAffinity(cluster, Names.Compute)),
 
                 // The primary and its replicas in different zones and on different nodes, where that can be.
-                TopologySpreadConstraints = PodParts.Spread(cluster, Names.ComputeSelector(cluster.Metadata.Name), given: null, cluster.Spec.Storage.TopologyKey, "kubernetes.io/hostname"),
+                TopologySpreadConstraints = PodParts.Spread(cluster, Names.Compute, Names.ComputeSelector(cluster.Metadata.Name), given: null, cluster.Spec.Storage.TopologyKey, "kubernetes.io/hostname"),
                 InitContainers = images.Agent is { } agent ? [AgentCopy(cluster, agent)] : null,
                 Containers =
                 [
@@ -101,8 +101,8 @@ public static class ComputePodBuilder
                     },
                     PodParts.TlsFiles(cluster, Names.Compute),
                     PodParts.ServerTlsFiles(cluster, certificate),
-                    PodParts.SecretFiles("superuser", Names.SuperuserSecret(cluster.Metadata.Name), "password"),
-                    PodParts.SecretFiles("app", Names.AppSecret(cluster.Metadata.Name), "password"),
+                    PodParts.SecretFiles("superuser", cluster.SuperuserSecret(), "password"),
+                    PodParts.SecretFiles("app", cluster.AppSecret(), "password"),
                     PodParts.RolePasswords(cluster),
                     new V1Volume
                     {

@@ -51,7 +51,7 @@ public static class HistoryPodBuilder
         spec.Volumes =
         [
             .. spec.Volumes.Where(v => !UnusedVolumes.Contains(v.Name)),
-            PodParts.SecretFiles(LiveVolume, Names.SuperuserSecret(cluster.Name()), liveFiles),
+            PodParts.SecretFiles(LiveVolume, cluster.SuperuserSecret(), liveFiles),
         ];
         spec.Volumes.First(v => v.Name == ComputePodBuilder.PodVolume).DownwardAPI.Items =
             [new() { Path = CacheFile, FieldRef = new() { FieldPath = $"metadata.annotations['{CacheAnnotation}']" } }];

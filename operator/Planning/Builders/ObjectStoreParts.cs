@@ -68,11 +68,11 @@ public static class ObjectStoreParts
         return PodParts.Hashed(cluster, new V1Pod
         {
             Metadata = Owners.Owned(cluster, name, Names.Restore).WithIdentityFor(restore.ObjectStore),
-            Spec = PodParts.Spec(cluster, userId) with
+            Spec = PodParts.Spec(cluster, Names.Restore, userId) with
             {
                 RestartPolicy = "Never",
                 TerminationGracePeriodSeconds = 1,
-                Affinity = PodParts.NodeAffinity(cluster) is { } affinity ? new V1Affinity { NodeAffinity = affinity } : null,
+                Affinity = PodParts.NodeAffinity(cluster, Names.Restore) is { } affinity ? new V1Affinity { NodeAffinity = affinity } : null,
                 Containers =
                 [
                     PodParts.Container(cluster) with
@@ -134,7 +134,7 @@ public static class ObjectStoreParts
     /// </summary>
     public static V1ObjectMeta WithIdentityFor(this V1ObjectMeta pod, params ObjectStoreSpec?[] stores)
     {
-        if (stores.Any(store => store is { SecretName: null } && store.IsAzure()))
+        if (stores.Any(store => store?.Credentials() is [] && store.IsAzure()))
         {
             pod.Labels["azure.workload.identity/use"] = "true";
         }
@@ -142,35 +142,36 @@ public static class ObjectStoreParts
         return pod;
     }
 
-    internal static bool NeedsFiles(ObjectStoreSpec store) => store.SecretName is not null || store.EncryptionSecretName is not null || store.CaSecretName is not null;
+    internal static bool NeedsFiles(ObjectStoreSpec store) => store.Credentials() is not [] || store.Encryption() is not null || store.Authority() is not null;
 
-    internal static string? KeyFile(ObjectStoreSpec store, string folder) => store.EncryptionSecretName is null ? null : $"{folder}/key";
+    internal static string? KeyFile(ObjectStoreSpec store, string folder) => store.Encryption() is null ? null : $"{folder}/key";
 
     private static IEnumerable<V1EnvVar> Optional(string name, string? value) => value is null ? [] : [PodParts.Env(name, value)];
 
     internal static V1Volume Files(string name, ObjectStoreSpec store)
     {
-        var sources = new List<V1VolumeProjection>();
-        if (store.SecretName is { } credentials)
+        var sources = store.Credentials().GroupBy(file => file.Source.Name).Select(files => Secret([.. files])).ToList();
+        if (store.Encryption() is { } encryption)
         {
-            sources.Add(store.IsAzure()
-                ? Secret(credentials, "AZURE_STORAGE_KEY")
-                : Secret(credentials, "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"));
+            sources.Add(Secret(("key", encryption)));
         }
 
-        if (store.EncryptionSecretName is { } encryption)
+        if (store.Authority() is { } authority)
         {
-            sources.Add(Secret(encryption, "key"));
-        }
-
-        if (store.CaSecretName is { } authority)
-        {
-            sources.Add(Secret(authority, "ca.crt"));
+            sources.Add(Secret(("ca.crt", authority)));
         }
 
         return new V1Volume { Name = name, Projected = new V1ProjectedVolumeSource { DefaultMode = 0x120, Sources = sources } };
     }
 
-    private static V1VolumeProjection Secret(string name, params string[] keys) =>
-        new() { Secret = new V1SecretProjection { Name = name, Optional = true, Items = [.. keys.Select(k => new V1KeyToPath { Key = k, Path = k })] } };
+    /// <summary>Files that all come from one Secret.</summary>
+    private static V1VolumeProjection Secret(params (string File, KeyReference Source)[] files) => new()
+    {
+        Secret = new V1SecretProjection
+        {
+            Name = files[0].Source.Name,
+            Optional = true,
+            Items = [.. files.Select(file => new V1KeyToPath { Key = file.Source.Key, Path = file.File })],
+        },
+    };
 }

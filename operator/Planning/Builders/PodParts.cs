@@ -13,16 +13,16 @@ namespace Redoubt.Operator.Planning.Builders;
 public static class PodParts
 {
     /// <summary>What the pods of a cluster have in common, as yet without containers, volumes and affinity.</summary>
-    public static V1PodSpec Spec(DatabaseCluster cluster, long? userId) => new()
+    public static V1PodSpec Spec(DatabaseCluster cluster, string role, long? userId) => new()
     {
         ServiceAccountName = Names.ServiceAccount(cluster.Metadata.Name),
         AutomountServiceAccountToken = false,
         EnableServiceLinks = false,
         SecurityContext = PodSecurity(userId),
         ImagePullSecrets = PullSecrets(cluster),
-        PriorityClassName = cluster.Spec.Scheduling?.PriorityClassName,
-        NodeSelector = cluster.Spec.Scheduling?.NodeSelector,
-        Tolerations = cluster.Spec.Scheduling?.Tolerations,
+        PriorityClassName = cluster.Spec.SchedulingOf(role)?.PriorityClassName,
+        NodeSelector = cluster.Spec.SchedulingOf(role)?.NodeSelector,
+        Tolerations = cluster.Spec.SchedulingOf(role)?.Tolerations,
     };
 
     /// <summary>What all our containers have in common.</summary>
@@ -112,7 +112,7 @@ public static class PodParts
     public static V1Volume RolePasswords(DatabaseCluster cluster) => new()
     {
         Name = "roles",
-        Secret = new V1SecretVolumeSource { SecretName = Names.RolesSecret(cluster.Metadata.Name), DefaultMode = 0x120, Optional = true },
+        Secret = new V1SecretVolumeSource { SecretName = cluster.RolesSecret(), DefaultMode = 0x120, Optional = true },
     };
 
     /// <summary>Where a pod finds its certificate, its key and the authorities.</summary>
@@ -168,8 +168,8 @@ public static class PodParts
             : null;
 
     /// <summary>The cluster's node affinity with further demands put into each of its terms (terms are alternatives).</summary>
-    public static V1NodeAffinity? NodeAffinity(DatabaseCluster cluster, params V1NodeSelectorRequirement[] demands) =>
-        Narrowed(cluster.Spec.Scheduling?.NodeAffinity, demands);
+    public static V1NodeAffinity? NodeAffinity(DatabaseCluster cluster, string role, params V1NodeSelectorRequirement[] demands) =>
+        Narrowed(cluster.Spec.SchedulingOf(role)?.NodeAffinity, demands);
 
     /// <summary>The same for any node affinity, which stays unchanged.</summary>
     public static V1NodeAffinity? Narrowed(V1NodeAffinity? own, params V1NodeSelectorRequirement[] demands)
@@ -197,9 +197,9 @@ public static class PodParts
     }
 
     /// <summary>What the spec says of other pods, beside the cluster's own demands; null: nothing is demanded.</summary>
-    public static V1Affinity? Affinity(DatabaseCluster cluster, V1NodeAffinity? nodes, V1PodAntiAffinity? apart = null)
+    public static V1Affinity? Affinity(DatabaseCluster cluster, string role, V1NodeAffinity? nodes, V1PodAntiAffinity? apart = null)
     {
-        var (near, far) = (cluster.Spec.Scheduling?.PodAffinity, cluster.Spec.Scheduling?.PodAntiAffinity);
+        var (near, far) = (cluster.Spec.SchedulingOf(role)?.PodAffinity, cluster.Spec.SchedulingOf(role)?.PodAntiAffinity);
         if (far is not null)
         {
             apart = new V1PodAntiAffinity
@@ -216,12 +216,13 @@ public static class PodParts
 
     /// <summary>How pods are spread: as the spec says, and by each other topology key as the cluster does it by itself, which is where that can be.</summary>
     /// <param name="cluster">The cluster.</param>
+    /// <param name="role">The kind of pods.</param>
     /// <param name="selector">Labels of the pods that are spread.</param>
     /// <param name="given">Topology key by which each pod has its place already; null: none. Counting there could only keep a copy from coming back while another domain is lost.</param>
     /// <param name="keys">Topology keys of the cluster's own spreading.</param>
-    public static IList<V1TopologySpreadConstraint>? Spread(DatabaseCluster cluster, IDictionary<string, string> selector, string? given, params string[] keys)
+    public static IList<V1TopologySpreadConstraint>? Spread(DatabaseCluster cluster, string role, IDictionary<string, string> selector, string? given, params string[] keys)
     {
-        var wanted = (cluster.Spec.Scheduling?.TopologySpreadConstraints ?? []).Where(c => c.TopologyKey != given || c.LabelSelector is not null).ToList();
+        var wanted = (cluster.Spec.SchedulingOf(role)?.TopologySpreadConstraints ?? []).Where(c => c.TopologyKey != given || c.LabelSelector is not null).ToList();
         var pods = new V1LabelSelector { MatchLabels = selector };
         List<V1TopologySpreadConstraint> all =
         [

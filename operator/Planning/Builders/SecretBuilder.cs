@@ -18,16 +18,16 @@ public static class SecretBuilder
     /// <param name="password">Password of the role.</param>
     /// <param name="authorities">By what a client can verify the server, PEM; empty when that is the user's own matter.</param>
     public static V1Secret Superuser(DatabaseCluster cluster, string password, string authorities) =>
-        Credentials(cluster, Names.SuperuserSecret(cluster.Metadata.Name), "postgres", password, "postgres", authorities);
+        Credentials(cluster, cluster.SuperuserSecret(), "postgres", password, "postgres", authorities);
 
     /// <inheritdoc cref="Superuser"/>
     public static V1Secret App(DatabaseCluster cluster, string password, string authorities) =>
-        Credentials(cluster, Names.AppSecret(cluster.Metadata.Name), cluster.Spec.Database.Owner, password, cluster.Spec.Database.Name, authorities);
+        Credentials(cluster, cluster.AppSecret(), cluster.Spec.Database.Owner, password, cluster.Spec.Database.Name, authorities);
 
-    /// <summary>Passwords of the declared roles that may log in, by their names.</summary>
+    /// <summary>Passwords of the declared roles that have one, by the names of their files.</summary>
     public static V1Secret Roles(DatabaseCluster cluster, IReadOnlyDictionary<string, string> passwords) => new()
     {
-        Metadata = Metadata(cluster, Names.RolesSecret(cluster.Metadata.Name)),
+        Metadata = Metadata(cluster, cluster.RolesSecret()),
         Type = "Opaque",
         Data = passwords.ToDictionary(p => p.Key, p => Encoding.UTF8.GetBytes(p.Value)),
     };
@@ -43,6 +43,8 @@ public static class SecretBuilder
             .Union(cluster.Spec.GatewayInForce() is null ? [] : Names.ServiceHosts(Names.GatewayService(cluster.Metadata.Name), cluster.Metadata.NamespaceProperty))
             .Union((cluster.Spec.PointInTimeReplicas ?? []).Select(r => Names.PointInTimeReplica(cluster.Metadata.Name, r.Name))
                 .Order(StringComparer.Ordinal).SelectMany(service => Names.ServiceHosts(service, cluster.Metadata.NamespaceProperty)))
+            .Union((cluster.Spec.Services ?? []).Select(s => s.Name).Order(StringComparer.Ordinal)
+                .SelectMany(service => Names.ServiceHosts(service, cluster.Metadata.NamespaceProperty)))
             .Union(cluster.Spec.Tls.Hosts ?? []),
     ];
 

@@ -34,7 +34,7 @@ public static class StoragePodBuilder
         return PodParts.Hashed(cluster, new V1Pod
         {
             Metadata = metadata.WithIdentityFor(cluster.Spec.ObjectStore, VolumeOrigin.Of(cluster).Store),
-            Spec = PodParts.Spec(cluster, userId) with
+            Spec = PodParts.Spec(cluster, Names.Storage, userId) with
             {
                 Hostname = host,
                 Subdomain = Names.StorageService(cluster.Metadata.Name),
@@ -42,7 +42,7 @@ public static class StoragePodBuilder
                 TerminationGracePeriodSeconds = 30,
                 Affinity = Affinity(cluster, zone),
                 TopologySpreadConstraints = PodParts.Spread(
-                    cluster, Names.Selector(cluster.Metadata.Name, Names.Storage), zone is null ? null : spec.Storage.TopologyKey, zone is null ? [spec.Storage.TopologyKey] : []),
+                    cluster, Names.Storage, Names.Selector(cluster.Metadata.Name, Names.Storage), zone is null ? null : spec.Storage.TopologyKey, zone is null ? [spec.Storage.TopologyKey] : []),
                 Containers =
                 [
                     Container(cluster, image) with
@@ -110,9 +110,9 @@ public static class StoragePodBuilder
             LabelSelector = new V1LabelSelector { MatchLabels = Names.Selector(cluster.Metadata.Name, Names.Storage) },
         };
         var nodes = zone is null
-            ? PodParts.NodeAffinity(cluster)
-            : PodParts.NodeAffinity(cluster, new V1NodeSelectorRequirement { Key = cluster.Spec.Storage.TopologyKey, OperatorProperty = "In", Values = [zone] });
-        return PodParts.Affinity(cluster, nodes, cluster.Spec.Storage.AntiAffinity == "Required"
+            ? PodParts.NodeAffinity(cluster, Names.Storage)
+            : PodParts.NodeAffinity(cluster, Names.Storage, new V1NodeSelectorRequirement { Key = cluster.Spec.Storage.TopologyKey, OperatorProperty = "In", Values = [zone] });
+        return PodParts.Affinity(cluster, Names.Storage, nodes, cluster.Spec.Storage.AntiAffinity == "Required"
             ? new V1PodAntiAffinity { RequiredDuringSchedulingIgnoredDuringExecution = [apart] }
             : new V1PodAntiAffinity { PreferredDuringSchedulingIgnoredDuringExecution = [new V1WeightedPodAffinityTerm { Weight = 100, PodAffinityTerm = apart }] });
     }

@@ -1,4 +1,6 @@
 using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
 
 namespace Redoubt.Operator.Planning.Disruptions;
 
@@ -25,16 +27,24 @@ internal sealed class NodeDrains(ClusterSnapshot seen)
 
     public V1Node? Find(string? name) => name is null ? null : _nodes.GetValueOrDefault(name);
 
-    public bool IsLeaving(V1Node? node) => node is not null && !HasOneNode && Zones.IsClosed(seen.Cluster.Spec, node);
+    /// <summary>Whether a node is being drained of the pods of a role.</summary>
+    public bool IsLeaving(V1Node? node, string? role = Names.Storage) =>
+        node is not null && !HasOneNode && Zones.IsClosed(seen.Cluster.Spec.SchedulingOf(role), node);
 
     /// <summary>Whether a pod's node is being drained. A tenant's pod never counts, because its pool handles the drain.</summary>
-    public bool IsLeaving(V1Pod? pod) => pod is not TenantPod && IsLeaving(Find(pod?.Spec?.NodeName));
+    public bool IsLeaving(V1Pod? pod) => pod is not (null or TenantPod) && IsLeaving(Find(pod.Spec?.NodeName), pod.Role());
 
-    /// <summary>The nodes that take pods of the cluster now, in one zone or, with null, in any.</summary>
-    public IEnumerable<V1Node> OpenNodes(string? zone) => seen.Nodes.Where(node => node.IsReady()
-        && (zone is null || node.Metadata.Label(seen.Cluster.Spec.Storage.TopologyKey) == zone)
-        && Zones.Matches(seen.Cluster.Spec, node) && !Zones.IsClosed(seen.Cluster.Spec, node));
+    /// <summary>The nodes that take the pods of a role now, in one zone or, with null, in any.</summary>
+    public IEnumerable<V1Node> OpenNodes(string? zone, string role = Names.Storage)
+    {
+        var scheduling = seen.Cluster.Spec.SchedulingOf(role);
+        return seen.Nodes.Where(node => node.IsReady() && (zone is null || node.Metadata.Label(seen.Cluster.Spec.Storage.TopologyKey) == zone)
+            && Zones.Matches(scheduling, node) && !Zones.IsClosed(scheduling, node));
+    }
 
-    private static bool IsPlace(ClusterSnapshot seen, V1Node node) => Zones.Admits(seen.Cluster.Spec, node)
-        || (IsRetiring(node) && Zones.Matches(seen.Cluster.Spec, node)) || seen.Pods.Any(pod => pod.Spec?.NodeName == node.Name());
+    private static bool IsPlace(ClusterSnapshot seen, V1Node node) => seen.Pods.Any(pod => pod.Spec?.NodeName == node.Name())
+        || IsPlace(seen.Cluster.Spec.SchedulingOf(Names.Storage), node) || IsPlace(seen.Cluster.Spec.SchedulingOf(Names.Compute), node);
+
+    private static bool IsPlace(SchedulingSpec? scheduling, V1Node node) =>
+        Zones.Admits(scheduling, node) || (IsRetiring(node) && Zones.Matches(scheduling, node));
 }

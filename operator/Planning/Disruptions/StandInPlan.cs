@@ -17,7 +17,7 @@ internal static class StandInPlan
     /// <summary>Whether the primary is leaving a drained node now, or will as soon as a replica that has a node has started.</summary>
     public static bool IsSwitchingOver(PlanDraft draft)
     {
-        bool getsSuccessor = draft.Drains.OpenNodes(zone: null).Any() && !draft.IsRefused(Names.Replica)
+        bool getsSuccessor = draft.Drains.OpenNodes(zone: null, Names.Compute).Any() && !draft.IsRefused(Names.Replica)
             && !draft.Replicas.Any(pod => pod.IsLiving() && (pod.Trouble() is not null || BudgetPlan.IsHopeless(draft, pod)));
         return draft.ComputePods.Any(pod => pod.IsTerminating()
             ? draft.Drains.IsLeaving(pod) && draft.Waits(pod.DeletionTimestamp()!.Value - draft.Snapshot.Now)

@@ -40,13 +40,14 @@ public static class GatewayBuilder
         var pod = new V1Pod
         {
             Metadata = metadata,
-            Spec = PodParts.Spec(cluster, userId) with
+            Spec = PodParts.Spec(cluster, Names.Gateway, userId) with
             {
                 RestartPolicy = "Always",
                 TerminationGracePeriodSeconds = 60,
-                Affinity = PodParts.Affinity(cluster, PodParts.NodeAffinity(cluster)),
+                Affinity = PodParts.Affinity(cluster, Names.Gateway, PodParts.NodeAffinity(cluster, Names.Gateway)),
                 TopologySpreadConstraints =
-                    PodParts.Spread(cluster, Selector(cluster), given: null, spec.Storage.TopologyKey, "kubernetes.io/hostname"),
+                    PodParts.Spread(
+                        cluster, Names.Gateway, Selector(cluster), given: null, spec.Storage.TopologyKey, "kubernetes.io/hostname"),
                 Containers = [Container(cluster, volumeId, image, resources)],
                 Volumes = [PodParts.TlsFiles(cluster, Names.Gateway), ServerTlsFiles(cluster, certificate)],
             },

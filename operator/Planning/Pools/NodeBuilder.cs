@@ -110,12 +110,12 @@ internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
         var apart = new V1PodAffinityTerm { TopologyKey = "kubernetes.io/hostname", LabelSelector = Pods };
         V1NodeSelectorRequirement[] zone =
             node.Zone.Length == 0 ? [] : [new() { Key = pool.Spec.TopologyKey, OperatorProperty = "In", Values = [node.Zone] }];
-        var spec = PodParts.Spec(cluster, options.RunAsUser) with
+        var spec = PodParts.Spec(cluster, Names.Storage, options.RunAsUser) with
         {
             RestartPolicy = "Always",
             TerminationGracePeriodSeconds = 60,
             Affinity = PodParts.Affinity(
-                cluster, PodParts.NodeAffinity(cluster, zone),
+                cluster, Names.Storage, PodParts.NodeAffinity(cluster, Names.Storage, zone),
                 new() { PreferredDuringSchedulingIgnoredDuringExecution = [new() { Weight = 100, PodAffinityTerm = apart }] }),
             Containers = [Container(cluster, node, poolId)],
             Volumes =

@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
 
@@ -59,12 +60,9 @@ internal static class RetentionPlan
     /// <summary>The Secrets that the operator made. Labels do not tell: cert-manager's Secret and users' copies have them too.</summary>
     private static IEnumerable<V1Secret> Secrets(PlanDraft draft)
     {
-        string cluster = draft.Name;
-        HashSet<string> names =
-        [
-            Names.SuperuserSecret(cluster), Names.AppSecret(cluster), Names.RolesSecret(cluster), Names.AuthoritySecret(cluster),
-        ];
+        var cluster = draft.Cluster;
+        HashSet<string> names = [cluster.SuperuserSecret(), cluster.AppSecret(), cluster.RolesSecret(), Names.AuthoritySecret(draft.Name)];
         return draft.Snapshot.Secrets.Where(s => s.Metadata.DeletionTimestamp is null
-            && (names.Contains(s.Metadata.Name) || Names.IsTlsSecret(cluster, s.Metadata.Name)));
+            && (names.Contains(s.Metadata.Name) || Names.IsTlsSecret(draft.Name, s.Metadata.Name)));
     }
 }

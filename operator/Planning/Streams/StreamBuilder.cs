@@ -190,7 +190,7 @@ internal sealed class StreamBuilder
 
     /// <summary>The Secret has no CA when the primary shows a certificate that the user has brought.</summary>
     private bool KnowsServerAuthority() =>
-        _view.ClusterSecrets.FirstOrDefault(s => s.Name() == Names.SuperuserSecret(_cluster.Name())) is { } secret
+        _view.ClusterSecrets.FirstOrDefault(s => s.Name() == _cluster.SuperuserSecret()) is { } secret
             ? BranchDraft.Text(secret, TlsIdentity.AuthoritiesFile) is not null
             : _cluster.Spec.Tls is { SecretName: null, IssuerRef: null };
 
@@ -201,7 +201,7 @@ internal sealed class StreamBuilder
         yield return (PodParts.Scratch(SocketVolume), PodParts.Mount(SocketVolume, SocketFolder));
         yield return (PodParts.Scratch(TempVolume, "1Gi"), PodParts.Mount(TempVolume, TempFolder));
         yield return (
-            PodParts.SecretFiles(PrimaryVolume, Names.SuperuserSecret(_cluster.Name()), primaryFiles),
+            PodParts.SecretFiles(PrimaryVolume, _cluster.SuperuserSecret(), primaryFiles),
             PodParts.Mount(PrimaryVolume, PrimaryFolder, readOnly: true));
         if (!Drops && KafkaSecret.Of(_stream.Spec) is [_, ..] secrets)
         {

@@ -133,7 +133,7 @@ internal sealed class TenantPlan(PlanDraft draft)
             ("storage.resources", storage.Resources is not null), ("storage.podTemplate", storage.PodTemplate is not null),
             ("storage.zones", storage.Zones is not null), ("storage.storageClassName", storage.StorageClassName is not null),
             ("storage.antiAffinity", storage.AntiAffinity == "Required"), ("images.storage", spec.Images.Storage is not null),
-            ("scheduling", spec.Scheduling is not null),
+            ("scheduling", spec.Scheduling is not null), ("storage.scheduling", storage.Scheduling is not null),
             ("monitoring.podMonitor", spec.Monitoring.PodMonitor && Pool?.Spec.Monitoring.PodMonitor == false),
             ("gateway.instances", shared is { Instances: not 2 }), ("gateway.resources", shared?.Resources is not null),
             ("gateway.preferSameZone", shared?.PreferSameZone == false),

@@ -20,6 +20,9 @@ public sealed class ArchiveStatus
     /// <summary>For how long there has been a commit that is not in it.</summary>
     [JsonPropertyName("lagSeconds")] public long? LagSeconds { get; set; }
 
+    /// <summary><see cref="LagSeconds"/> for <c>kubectl get</c>, such as <c>0s</c>; otherwise <c>none</c> or <c>failing</c>.</summary>
+    [JsonPropertyName("age")] public string? Age { get; set; }
+
     /// <summary>Whether the newest base backup was read back and compared with a storage copy.</summary>
     [JsonPropertyName("baseConfirmed")] public bool? BaseConfirmed { get; set; }
 

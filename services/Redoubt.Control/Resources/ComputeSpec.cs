@@ -13,5 +13,8 @@ public sealed class ComputeSpec
     /// <summary>Memory of the agent for prefetched pages, a Kubernetes quantity of bytes.</summary>
     [JsonPropertyName("prefetchMemory")] public string PrefetchMemory { get; set; } = "64Mi";
 
+    /// <summary>Each field that is set replaces the same field of <see cref="DatabaseClusterSpec.Scheduling"/>.</summary>
+    [JsonPropertyName("scheduling")] public SchedulingSpec? Scheduling { get; set; }
+
     [JsonPropertyName("podTemplate")] public PodTemplateSpec? PodTemplate { get; set; }
 }

@@ -70,6 +70,11 @@ public sealed class DatabaseClusterSpec
     /// <summary>Labels and annotations that all pods get in addition to Redoubt's own.</summary>
     [JsonPropertyName("podMetadata")] public PodMetadataSpec? PodMetadata { get; set; }
 
+    /// <summary>Labels and annotations that Services, Secrets and claims get in addition to Redoubt's own.</summary>
+    [JsonPropertyName("inheritedMetadata")] public PodMetadataSpec? InheritedMetadata { get; set; }
+
+    [JsonPropertyName("services")] public IList<ServiceSpec>? Services { get; set; }
+
     /// <summary>Annotations of the pods' ServiceAccount, with which a cloud provider gives the pods an IAM role.</summary>
     [JsonPropertyName("serviceAccountAnnotations")] public IDictionary<string, string>? ServiceAccountAnnotations { get; set; }
     [JsonPropertyName("images")] public ImagesSpec Images { get; set; } = new();
@@ -92,6 +97,19 @@ public sealed class DatabaseClusterSpec
 
     /// <summary>The parsed <see cref="SleepAfter"/>; null if that is not set.</summary>
     public TimeSpan? SleepDelay() => SleepAfter is null ? null : Duration.Parse(SleepAfter).Length;
+
+    /// <summary>Clears the members that name Secrets and Services. A copy of a cluster gets its own passwords and addresses.</summary>
+    internal void RemoveAccess()
+    {
+        SuperuserSecret = null;
+        Database.PasswordSecret = null;
+        Services = null;
+        foreach (var role in Roles ?? [])
+        {
+            role.PasswordSecret = null;
+            role.ConnectionSecret = null;
+        }
+    }
 
     /// <summary>Clears the members about a peer. A copy of a cluster inherits neither its source's peer nor its terms.</summary>
     internal void RemovePeer()

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>Extra labels and annotations for all pods of the cluster.</summary>
+/// <summary>Extra labels and annotations for objects of the cluster.</summary>
 public sealed class PodMetadataSpec
 {
     [JsonPropertyName("labels")] public IDictionary<string, string>? Labels { get; set; }

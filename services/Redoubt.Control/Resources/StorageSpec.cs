@@ -40,6 +40,9 @@ public sealed class StorageSpec
 
     [JsonPropertyName("resources")] public ContainerResources? Resources { get; set; }
 
+    /// <summary>Each field that is set replaces the same field of <see cref="DatabaseClusterSpec.Scheduling"/>.</summary>
+    [JsonPropertyName("scheduling")] public SchedulingSpec? Scheduling { get; set; }
+
     [JsonPropertyName("podTemplate")] public PodTemplateSpec? PodTemplate { get; set; }
 
     /// <summary>Makes the spec of a copy of a cluster begin with the size to which the cluster's volumes have grown.</summary>

@@ -91,6 +91,12 @@ internal static class NewClusterRestore
             Console.WriteLine($"spec.tls.secretName and spec.tls.hosts are not copied, because they name the hosts of {source.Name()}");
         }
 
+        if (source.Spec.PasswordSecrets().Any() || source.Spec.Services is [_, ..]
+            || source.Spec.Roles?.Any(role => role.ConnectionSecret is not null) == true)
+        {
+            Console.WriteLine($"{name} gets passwords of its own; the Secrets and Services that {source.Name()} names are not copied");
+        }
+
         if (source.Spec.GatewayInForce() is not null)
         {
             Console.WriteLine($"{name} has no gateway and does not sleep; for that, give it spec.gateway or spec.sleepAfter");
@@ -109,6 +115,7 @@ internal static class NewClusterRestore
         spec.Storage.StartAt(source.Status?.StorageSize);
         (spec.Gateway, spec.SleepAfter, spec.PointInTimeReplicas, spec.Export, spec.Upgrade) = (null, null, null, null, null);
         spec.RemovePeer();
+        spec.RemoveAccess();
         return spec;
     }
 

@@ -180,7 +180,7 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
         {
             string psql = ChildProcess.Locate("psql", "install it to count them.");
             using var tunnel = await DatabaseTunnel.OpenAsync(
-                api.Until(limit), kubectl, cluster, $"{_name}-superuser", cluster.WriteService(), limit);
+                api.Until(limit), kubectl, cluster, cluster.SuperuserSecret(), cluster.WriteService(), limit);
             var answer = await ChildProcess.CaptureAsync(tunnel.Client(psql, ["-XAtqw", "-c", RollbackCost.Query(nextXid)]), "psql", limit);
             if (answer.ExitCode == 0 && answer.Output.TrimEnd('\r', '\n').Split('|', 3) is [var count, var exact, var subscriptions]
                 && long.TryParse(count, CultureInfo.InvariantCulture, out long commits))

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using k8s.Models;
 using Redoubt.CommandLine;
+using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.Operations;
 using Redoubt.Kubectl.Tools;
@@ -36,7 +37,7 @@ internal static class BenchVerb
         var deadline = call.Deadline;
         var api = await call.ApiAsync();
         using var tunnel = await DatabaseTunnel.OpenAsync(
-            api, call.Kubectl, cluster, $"{name}-superuser", cluster.WriteService(), deadline);
+            api, call.Kubectl, cluster, cluster.SuperuserSecret(), cluster.WriteService(), deadline);
         string database = $"redoubt_bench_{Guid.NewGuid():N}";
         string[] create = ["-qX", "-c", $"CREATE DATABASE {database}"];
 

@@ -60,7 +60,13 @@ internal sealed class KubernetesAccessVerbs : AccessVerbs<KubernetesCall>
             throw new CliException($"{name} has no replica", $"add one: kubectl scale dbc {name} --replicas 1");
         }
 
-        string secret = call.Has(_superuser) ? $"{name}-superuser" : $"{name}-app";
+        string secret = (call.Has(_superuser), branch) switch
+        {
+            (true, null) => cluster.SuperuserSecret(),
+            (false, null) => cluster.AppSecret(),
+            (true, _) => $"{branch}-superuser",
+            (false, _) => $"{branch}-app",
+        };
         string service = call.Value(_at) switch
         {
             { } entry => PointInTimeService(cluster, entry),

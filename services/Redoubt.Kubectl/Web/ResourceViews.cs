@@ -120,7 +120,7 @@ internal static class ResourceViews
         return new ConnectionView($"{cluster.WriteService()}.{domain}", Port, cluster.Spec.Database.Owner, cluster.Spec.Database.Name)
         {
             ReadAddress = cluster.Spec.Replicas > 0 ? $"{cluster.Name()}-ro.{domain}:{Port}" : null,
-            Secret = $"{cluster.Name()}-app",
+            Secret = cluster.AppSecret(),
         };
     }
 

@@ -46,17 +46,17 @@ internal static class DesiredArchive
                 $"The archive in {PlaceOf(url)} is {how}, and could not be restored if that changed", $"{remedy}.");
         }
 
-        if (store?.EncryptionSecretName is not null && key is null)
+        if (store?.Encryption() is not null && key is null)
         {
             throw manifest!.Refusal(
-                "spec.objectStore.encryptionSecretName",
+                $"spec.objectStore.{(store.EncryptionKey is null ? "encryptionSecretName" : "encryptionKey")}",
                 "the archive is to be encrypted, and its Secret is not in the file; add it as another document, "
                 + "name the key's file with --archive-key, or use --archive none");
         }
 
         // Encryption must not end by accident: a manifest may drop the key only if that key came from a manifest's Secret.
         bool dropsItsKey = store is not null && spec.ArchiveKey?.Contains($"/{SecretFolder.Name}/", StringComparison.Ordinal) == true;
-        if (key is null && (manifest?.Spec.ObjectStore?.EncryptionSecretName is not null
+        if (key is null && (manifest?.Spec.ObjectStore?.Encryption() is not null
             || (spec is { Archive: not null, ArchiveKey: not null } && !dropsItsKey)))
         {
             throw CliException.Usage(

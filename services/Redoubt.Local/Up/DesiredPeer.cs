@@ -32,7 +32,7 @@ internal static class DesiredPeer
         {
             "none" => null,
             { } file => Path.GetFullPath(file),
-            null when given is not null && request.Manifest!.Spec.Peer!.ObjectStore.EncryptionSecretName is null => null,
+            null when given is not null && request.Manifest!.Spec.Peer!.ObjectStore.Encryption() is null => null,
             null => given?.KeyFile ?? KnownKey(spec, DesiredArchive.PlaceOf(url)),
         };
         Check(url, request.PeerKey is null ? null : key);

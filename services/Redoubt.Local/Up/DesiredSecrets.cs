@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using Redoubt.Archive;
 using Redoubt.Control.Resources;
 using Redoubt.Local.Clusters;
@@ -83,7 +84,7 @@ internal sealed class DesiredSecrets : IDisposable
 
     /// <summary>Whether the file has the key of the cluster's own archive. <c>--archive-key</c> then serves only a source.</summary>
     public static bool HasOwnKey(Manifest manifest) =>
-        manifest.Spec.ObjectStore?.EncryptionSecretName is { } name && ManifestSecret.Find(manifest, name) is not null;
+        manifest.Spec.ObjectStore?.Encryption() is { } key && ManifestSecret.Find(manifest, key.Name) is not null;
 
     /// <summary>Notices about the Secrets that are missing or not applied.</summary>
     public IEnumerable<string> Notices(ClusterSpec spec)
@@ -91,7 +92,7 @@ internal sealed class DesiredSecrets : IDisposable
         string[] unused = [.. _manifest.Secrets.Except(_used).Select(secret => $"Secret {ManifestNode.Show(secret.Name)}")];
         string?[] notices =
         [
-            .. _notices,
+            .. _notices.Distinct(),
             unused is [] ? null
                 : $"Not applied, because no field in use names them or an option takes precedence: {string.Join(", ", unused)}.",
             HasAppPassword && spec.AppUser is null ? "The application's password is not applied: write spec.database.owner." : null,
@@ -161,35 +162,76 @@ internal sealed class DesiredSecrets : IDisposable
         }
 
         bool isStored = ManifestSecret.IsName(name) && File.Exists(_paths.Spec) && File.Exists(Path.Combine(folder, required[0]));
-        _notices.Add($"{path}: the Secret {ManifestNode.Show(name)} is not in {_manifest.File}, so "
-            + $"{(isStored ? "its stored values stay in use" : otherwise)}; to supply it, add it there as another document.");
+        NoticeMissing(path, name, isStored, otherwise);
         return isStored ? folder : null;
     }
 
     private string? Value(string? folder, string key) => folder is null ? null
         : _files.TryGetValue(Path.Combine(folder, key), out string? value) ? value : SecretFolder.Read(Path.Combine(folder, key));
 
-    private string Value(ManifestSecret secret, string key) => Value(_folder.Of(secret.Name), key) ?? "";
+    private static string Value(ManifestSecret secret, string key) => secret.Optional(key)?.TrimStart('\uFEFF') ?? "";
+
+    /// <summary>The same as <see cref="Take"/> for files that each name their own Secret and key.</summary>
+    private string? TakeEntries(
+        string path, IReadOnlyList<(string File, KeyReference Source)> files, string otherwise, Action<ManifestSecret, string> check)
+    {
+        // Each choice of entries has its own folder, so values that were stored for another choice are never used.
+        byte[] choice = Encoding.UTF8.GetBytes(string.Join('\n', files.Select(file => $"{file.File} {file.Source.Name} {file.Source.Key}")));
+        string folder = _folder.Of($"entries_{Convert.ToHexStringLower(SHA256.HashData(choice))[..16]}");
+        bool isComplete = true;
+        foreach (var (file, source) in files)
+        {
+            if (Find(source.Name) is { } secret)
+            {
+                _files[Path.Combine(folder, file)] = secret.Required(source.Key).TrimStart('\uFEFF');
+                check(secret, source.Key);
+                continue;
+            }
+
+            bool isStored = File.Exists(_paths.Spec) && File.Exists(Path.Combine(folder, file));
+            NoticeMissing(path, source.Name, isStored, otherwise);
+            isComplete &= isStored;
+        }
+
+        return isComplete ? folder : null;
+    }
+
+    private void NoticeMissing(string path, string name, bool isStored, string otherwise) => _notices.Add(
+        $"{path}: the Secret {ManifestNode.Show(name)} is not in {_manifest.File}, so "
+        + $"{(isStored ? "its stored values stay in use" : otherwise)}; to supply it, add it there as another document.");
+
+    private string? TakeCredentials(string path, ObjectStoreSpec store)
+    {
+        const string WithoutAzureKey = $"the variable {AzureKey} gives the key";
+        const string WithoutKeys = $"{AccessKey} and {SecretKey} or AWS_PROFILE give the keys";
+        return store switch
+        {
+            { AzureCredentials: not null } => TakeEntries($"{path}.azureCredentials", store.Credentials(), WithoutAzureKey, CheckAzureKey),
+            { S3Credentials: not null } => TakeEntries($"{path}.s3Credentials", store.Credentials(), WithoutKeys, CheckCredential),
+            _ when store.IsAzure() => Take(
+                $"{path}.secretName", store.SecretName, WithoutAzureKey, [AzureKey], null, secret => CheckAzureKey(secret, AzureKey)),
+            _ => Take($"{path}.secretName", store.SecretName, WithoutKeys, [AccessKey, SecretKey], SessionToken, CheckCredentials),
+        };
+    }
 
     /// <summary>Stages a store's credentials, CA and encryption key, and adds the paths of the first two to its URL.</summary>
     private Store Reach(string path, ObjectStoreSpec store, string url, bool takesKey)
     {
-        Add("credentials", store.IsAzure()
-            ? Take($"{path}.secretName", store.SecretName, $"the variable {AzureKey} gives the key", [AzureKey], null, CheckAzureKey)
-            : Take(
-                $"{path}.secretName", store.SecretName, $"{AccessKey} and {SecretKey} or AWS_PROFILE give the keys", [AccessKey, SecretKey],
-                SessionToken, CheckCredentials));
+        Add("credentials", TakeCredentials(path, store));
         string withoutCa = store.IsAzure() ? "only the system's CAs are trusted" : "AWS_CA_BUNDLE names the CA";
-        Add("ca", Take($"{path}.caSecretName", store.CaSecretName, withoutCa, [AuthoritiesFile], null, CheckAuthorities)
-            is { } folder ? Path.Combine(folder, AuthoritiesFile) : null);
-        if (!takesKey || Find(store.EncryptionSecretName) is not { } secret)
+        string? authorities = store.EndpointCa is { } entry
+            ? TakeEntries($"{path}.endpointCA", [(AuthoritiesFile, entry)], withoutCa, CheckAuthorities)
+            : Take($"{path}.caSecretName", store.CaSecretName, withoutCa, [AuthoritiesFile], null, CheckAuthorities);
+        Add("ca", authorities is null ? null : Path.Combine(authorities, AuthoritiesFile));
+        if (!takesKey || store.Encryption() is not { } source || Find(source.Name) is not { } secret)
         {
             return new Store(url, null, null);
         }
 
         // The key file is named after its contents, so storage that restarts still finds the key that it was started with.
-        string key = secret.Required("key").TrimStart('\uFEFF');
-        var seal = ObjectSeal.FromText(key) ?? throw secret.Refusal("key", "is not a key of 32 bytes; make one with: openssl rand -hex 32");
+        string key = secret.Required(source.Key).TrimStart('\uFEFF');
+        var seal = ObjectSeal.FromText(key)
+            ?? throw secret.Refusal(source.Key, "is not a key of 32 bytes; make one with: openssl rand -hex 32");
         string file = Path.Combine(_folder.Of(secret.Name), $"key-{seal.NameOf("file name"u8)[..8]}");
         _files[file] = key;
         return new Store(url, file, seal);
@@ -243,29 +285,33 @@ internal sealed class DesiredSecrets : IDisposable
         _files[Path.Combine(_folder.ServerTls, AuthoritiesFile)] = Value(clients ?? server, AuthoritiesFile);
     }
 
-    private void CheckCredentials(ManifestSecret secret)
+    private static void CheckCredentials(ManifestSecret secret) =>
+        Array.ForEach([AccessKey, SecretKey, SessionToken], key => CheckCredential(secret, key));
+
+    private static void CheckCredential(ManifestSecret secret, string key)
     {
-        if (Array.Find([AccessKey, SecretKey, SessionToken], key => Value(secret, key).Trim().Any(char.IsControl)) is { } wrong)
+        if (Value(secret, key).Trim().Any(char.IsControl))
         {
-            throw secret.Refusal(wrong, "has several lines or a control character; write the value alone, as base64 under data");
+            throw secret.Refusal(key, "has several lines or a control character; write the value alone, as base64 under data");
         }
     }
 
-    private void CheckAzureKey(ManifestSecret secret)
+    private static void CheckAzureKey(ManifestSecret secret, string key)
     {
-        if (!Base64.IsValid(Value(secret, AzureKey)))
+        if (!Base64.IsValid(Value(secret, key)))
         {
-            throw secret.Refusal(AzureKey, "is not an account key; write the key alone under stringData, not a connection string");
+            throw secret.Refusal(key, "is not an account key; write the key alone under stringData, not a connection string");
         }
     }
 
-    private void CheckAuthorities(ManifestSecret secret)
+    private static void CheckAuthorities(ManifestSecret secret) => CheckAuthorities(secret, AuthoritiesFile);
+
+    private static void CheckAuthorities(ManifestSecret secret, string key)
     {
-        using var first = Load(
-            secret, AuthoritiesFile, "holds no PEM certificate; write the CA's", pem => X509Certificate2.CreateFromPem(pem));
+        using var first = Load(secret, key, "holds no PEM certificate; write the CA's", pem => X509Certificate2.CreateFromPem(pem));
     }
 
-    private void CheckCertificate(ManifestSecret secret)
+    private static void CheckCertificate(ManifestSecret secret)
     {
         using var certificate = Load(
             secret, CertificateFile, $"is not a PEM certificate whose unencrypted key is {KeyFile}; write such a pair",
@@ -282,7 +328,7 @@ internal sealed class DesiredSecrets : IDisposable
         }
     }
 
-    private X509Certificate2 Load(ManifestSecret secret, string key, string problem, Func<string, X509Certificate2> read)
+    private static X509Certificate2 Load(ManifestSecret secret, string key, string problem, Func<string, X509Certificate2> read)
     {
         try
         {

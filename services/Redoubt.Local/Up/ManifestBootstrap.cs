@@ -21,7 +21,7 @@ internal static class ManifestBootstrap
     {
         { RestoreKey: not null, Manifest: null or { Spec.Bootstrap.Restore: null } } => throw CliException.Usage(
             "--restore-key has no effect without spec.bootstrap.restore in a manifest", "leave it out."),
-        { RestoreKey: null, Manifest.Spec: { Bootstrap.Restore.ObjectStore.EncryptionSecretName: not null } spec } => request with
+        { RestoreKey: null, Manifest.Spec: var spec } when spec.Bootstrap.Restore?.ObjectStore.Encryption() is not null => request with
         {
             RestoreKey = request.ArchiveKey,
             ArchiveKey = NeedsArchiveKey(request, spec) ? request.ArchiveKey : null,
@@ -55,10 +55,10 @@ internal static class ManifestBootstrap
         const string Path = "spec.bootstrap.restore";
         var manifest = request.Manifest!;
         string? key = request.RestoreKey ?? request.Secrets?.Source?.KeyFile;
-        if (source.ObjectStore.EncryptionSecretName is not null && key is null)
+        if (source.ObjectStore.Encryption() is not null && key is null)
         {
             throw manifest.Refusal(
-                Path + ".objectStore.encryptionSecretName",
+                $"{Path}.objectStore.{(source.ObjectStore.EncryptionKey is null ? "encryptionSecretName" : "encryptionKey")}",
                 $"the archive of {Path} is encrypted, and its Secret is not in the file; add it as another document, "
                 + "or name the key's file with --restore-key");
         }
@@ -107,7 +107,7 @@ internal static class ManifestBootstrap
 
     /// <summary>Whether <c>--archive-key</c> is for the cluster's own archive too.</summary>
     private static bool NeedsArchiveKey(UpRequest request, DatabaseClusterSpec spec) => request.Archive is null
-        ? spec.ObjectStore?.EncryptionSecretName is not null && !DesiredSecrets.HasOwnKey(request.Manifest!)
+        ? spec.ObjectStore?.Encryption() is not null && !DesiredSecrets.HasOwnKey(request.Manifest!)
         : request.Archive != "none";
 
     private static async Task<ClusterSpec> RestoreAsync(

@@ -34,8 +34,8 @@ internal static class RestoreWithManifest
     public static UpRequest AssignKeys(UpRequest request, bool isSourceNamed)
     {
         var spec = request.Manifest!.Spec;
-        bool encrypts = spec.ObjectStore?.EncryptionSecretName is not null;
-        bool isSourcePlain = encrypts && !isSourceNamed && spec.Bootstrap.Restore?.ObjectStore.EncryptionSecretName is null;
+        bool encrypts = spec.ObjectStore?.Encryption() is not null;
+        bool isSourcePlain = encrypts && !isSourceNamed && spec.Bootstrap.Restore?.ObjectStore.Encryption() is null;
         return request with
         {
             RestoreKey = request.RestoreKey == "none" ? null : request.RestoreKey ?? (isSourcePlain ? null : request.ArchiveKey),

@@ -68,6 +68,24 @@ public sealed class DesiredSecretsTests : IDisposable
     }
 
     [Fact]
+    public void A_stores_keys_may_have_any_names_and_stay_only_for_the_same_entries()
+    {
+        static string Entries(string id) =>
+            $"s3Credentials: {{accessKeyId: {{name: one, key: {id}}}, secretAccessKey: {{name: two, key: s}}}}, "
+            + "encryptionKey: {name: two, key: seal}";
+        string two = Secret("two", $"stringData: {{s: hunter2, seal: '{new string('1', 64)}'}}");
+        var spec = Up(Store("a", Entries("id")), Secret("one", "stringData: {id: me}") + two);
+        string folder = Uri.UnescapeDataString(spec.Archive!.Split("credentials=")[1]);
+        Assert.Equal("me", File.ReadAllText(Path.Combine(folder, "AWS_ACCESS_KEY_ID")));
+        Assert.Equal("hunter2", File.ReadAllText(Path.Combine(folder, "AWS_SECRET_ACCESS_KEY")));
+        Assert.Equal(new string('1', 64), File.ReadAllText(spec.ArchiveKey!));
+
+        Assert.Equal(spec.Archive, Up(Store("a", Entries("id")), two).Archive);
+        Assert.DoesNotContain("credentials=", Up(Store("a", Entries("other")), two).Archive, StringComparison.Ordinal);
+        Assert.Contains("the Secret one is not in m.yaml", _notices, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_missing_Secret_is_a_notice_and_one_that_was_given_stays()
     {
         var without = Up(Store("a", "secretName: keys"), "");

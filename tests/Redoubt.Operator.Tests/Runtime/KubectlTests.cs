@@ -18,13 +18,13 @@ public sealed class KubectlTests
             "---\n{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, metadata: {name: demo}, spec: {storage: {copies: 3}}}", "apply", "-f", "-"), StringComparison.Ordinal);
         await harness.ReadyAsync();
         var table = await kubectl.RunAsync("get", "dbc");
-        Assert.Matches(@"NAME\s+STATUS\s+SEGMENTS\s+REPLICAS\s+EPOCH\s+AGE\s*\n", table);
-        Assert.Matches(@"demo\s+Ready\s+3/3\s+0/0\s+\d+\s+", table);
+        Assert.Matches(@"NAME\s+STATUS\s+SEGMENTS\s+REPLICAS\s+VERSION\s+BACKUP\s+AGE\s*\n", table);
+        Assert.Matches(@"demo\s+Ready\s+3/3\s+0/0\s+17\s+", table);
 
         harness.Node.Kill("demo-compute-1", 137);
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-2", () => "compute is replaced");
         await harness.ReadyAsync();
-        Assert.Matches(@"demo\s+Ready\s+3/3\s+0/0\s+\d+\s+\S+\s+demo-compute-2\s+Ready", await kubectl.RunAsync("get", "dbc", "-o", "wide"));
+        Assert.Matches(@"demo\s+Ready\s+3/3\s+0/0\s+17\s+\S+\s+\d+\s+demo-compute-2\s+Ready", await kubectl.RunAsync("get", "dbc", "-o", "wide"));
 
         harness.Node.SegmentStates["demo-storage-1"] = "repairing";
         harness.SkipPause();

@@ -9,4 +9,8 @@ public sealed record ConnectionSecretSpec
 
     /// <summary>The database in the URIs; null: the first declared one that the role owns, or else the application's.</summary>
     [JsonPropertyName("database")] public string? Database { get; init; }
+
+    [JsonPropertyName("labels")] public IDictionary<string, string>? Labels { get; init; }
+
+    [JsonPropertyName("annotations")] public IDictionary<string, string>? Annotations { get; init; }
 }

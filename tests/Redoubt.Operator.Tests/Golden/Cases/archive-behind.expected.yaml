@@ -90,6 +90,7 @@ status:
     lsn: 0/1E00000
     time: 2026-01-02T03:03:05Z
     lagSeconds: 0
+    age: failing
     estimatedRestoreSeconds: 7
   postgresVersion: 17
   service: demo-rw

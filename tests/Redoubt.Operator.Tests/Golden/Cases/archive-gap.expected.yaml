@@ -86,6 +86,7 @@ status:
     lsn: 0/1800000
     time: 2026-01-02T02:04:05Z
     lagSeconds: 0
+    age: failing
   postgresVersion: 17
   service: demo-rw
   replicas: 0

@@ -82,6 +82,7 @@ status:
   storageSize: 10Gi
   archive:
     lagSeconds: 0
+    age: failing
   postgresVersion: 17
   service: demo-rw
   replicas: 0

@@ -90,6 +90,7 @@ status:
     fromLsn: 0/1000000
     lsn: 0/1F00000
     lagSeconds: 0
+    age: failing
   postgresVersion: 17
   service: demo-rw
   replicas: 0

@@ -85,6 +85,7 @@ status:
     lsn: 0/2000000
     time: 2026-01-02T02:04:05Z
     lagSeconds: 0
+    age: 0s
   postgresVersion: 17
   service: demo-rw
   replicas: 0

@@ -83,6 +83,7 @@ status:
     lsn: 0/1E00000
     time: 2026-01-02T03:03:05Z
     lagSeconds: 60
+    age: 60s
     estimatedRestoreSeconds: 7
   postgresVersion: 17
   service: demo-rw

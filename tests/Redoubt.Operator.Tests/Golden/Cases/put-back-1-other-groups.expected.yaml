@@ -80,6 +80,7 @@ status:
   storageSize: 10Gi
   archive:
     lagSeconds: 0
+    age: none
   postgresVersion: 17
   service: demo-rw
   replicas: 0
