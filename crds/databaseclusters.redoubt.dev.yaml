@@ -66,7 +66,12 @@ spec:
               message: metadata.name is longer than 40 characters; choose a shorter name, because the names of pods and Services are made from it
             - rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
               message: metadata.name must start with a letter and hold only lower-case letters, digits and '-', because Services are named after it; write for example my-database
-            - rule: self.spec.storage.copies > 1 || !isQuantity(self.spec.storage.size) || quantity(self.spec.storage.size).compareTo(quantity(oldSelf.spec.storage.size)) >= 0 || !has(oldSelf.status) || !has(oldSelf.status.storageSize) || quantity(self.spec.storage.size).compareTo(quantity(oldSelf.status.storageSize)) >= 0
+            # The first rule is for a cluster with status.copies. The second is for one whose status is of release 0.4.0: its default was 6.
+            - rule: "!has(oldSelf.status) || !has(oldSelf.status.copies) || (has(self.spec.storage.copies) ? self.spec.storage.copies == oldSelf.status.copies : oldSelf.status.copies > 1) || (has(self.spec.storage.copies) ? self.spec.storage.copies : 0) == (has(oldSelf.spec.storage.copies) ? oldSelf.spec.storage.copies : 0)"
+              message: spec.storage.copies cannot change once storage has started; write the number in status.copies, or make a new cluster with the other number, from a DatabaseSnapshot of this one if it has data (spec.bootstrap.snapshot.name)
+            - rule: "!has(oldSelf.status) || has(oldSelf.status.copies) || !(has(oldSelf.status.epoch) || has(oldSelf.status.lastGoodComputeImage)) || (has(self.spec.storage.copies) ? self.spec.storage.copies : 6) == (has(oldSelf.spec.storage.copies) ? oldSelf.spec.storage.copies : 6)"
+              message: spec.storage.copies cannot change once storage has started; make a new cluster with the other number from a DatabaseSnapshot of this one (spec.bootstrap.snapshot.name)
+            - rule: (!has(self.spec.storage.copies) || self.spec.storage.copies > 1) || !isQuantity(self.spec.storage.size) || quantity(self.spec.storage.size).compareTo(quantity(oldSelf.spec.storage.size)) >= 0 || !has(oldSelf.status) || !has(oldSelf.status.storageSize) || quantity(self.spec.storage.size).compareTo(quantity(oldSelf.status.storageSize)) >= 0
               message: spec.storage.size cannot shrink below what the volumes have (status.storageSize) in a cluster of one copy; write that size or a larger one
             - rule: '!has(self.spec.gateway) || !has(self.spec.gateway.shared) || !self.spec.gateway.shared || has(self.spec.storage.pool)'
               message: spec.gateway.shared needs a StoragePool; set spec.storage.pool, or remove spec.gateway.shared
@@ -1311,15 +1316,12 @@ spec:
                   default: {}
                   properties:
                     copies:
-                      description: Number of copies of the data. 6 has a write quorum of 4 and a read quorum of 3. 3 has quorums of 2. 1 is for development. Immutable.
+                      description: Number of copies of the data. 6 has a write quorum of 4 and a read quorum of 3. 3 has quorums of 2. 1 is for development. Defaults to 6, to 3 in a pool of fewer than six nodes, and to the 3 or 6 of retained volumes. Immutable once status.copies has it.
                       type: integer
                       format: int32
-                      default: 6
                       x-kubernetes-validations:
                         - rule: self in [1, 3, 6]
                           message: spec.storage.copies must be 6 (writes need 4, reads 3), 3 (writes and reads need 2) or, for development, 1; write one of these, because other numbers have no safe quorum here
-                        - rule: self == oldSelf
-                          message: spec.storage.copies cannot change on an existing cluster; make a new cluster with the other number from a DatabaseSnapshot of this one (spec.bootstrap.snapshot.name)
                     groups:
                       description: Number of protection groups over which pages are striped. A change stops PostgreSQL until new storage pods have started. Pages are then copied in the background.
                       type: integer
@@ -1436,17 +1438,18 @@ spec:
                       properties: *scheduling
                     podTemplate: *podTemplate
                   x-kubernetes-validations:
-                    - rule: "!has(self.pageCopies) || self.copies >= self.pageCopies"
+                    # A cluster without copies has 3 or 6, and a new one gets 6 if its page layout needs them.
+                    - rule: "!has(self.pageCopies) || !has(self.copies) || self.copies >= self.pageCopies"
                       message: spec.storage.pageCopies is more than spec.storage.copies; remove it
-                    - rule: "!has(self.pageShards) || (self.copies == 6 && has(self.pageCopies) && self.pageCopies == 3) || self.pageShards == 1"
+                    - rule: "!has(self.pageShards) || ((!has(self.copies) || self.copies == 6) && has(self.pageCopies) && self.pageCopies == 3) || self.pageShards == 1"
                       message: spec.storage.pageShards 2 needs pageCopies 3 and copies 6; write these, or leave it out
-                    - rule: "!has(self.pageCopies) || self.groups == 1 || self.copies <= self.pageCopies"
+                    - rule: "!has(self.pageCopies) || self.groups == 1 || (has(self.copies) && self.copies == 3) || self.pageCopies == 6"
                       message: spec.storage.pageCopies 3 needs spec.storage.groups 1; write pageCopies 6 and no pageShards with several protection groups
-                    - rule: "self.copies > 1 || (has(self.pool) ? has(oldSelf.pool) && self.pool == oldSelf.pool : !has(oldSelf.pool))"
+                    - rule: "!has(self.copies) || self.copies > 1 || (has(self.pool) ? has(oldSelf.pool) && self.pool == oldSelf.pool : !has(oldSelf.pool))"
                       message: spec.storage.pool cannot change in a cluster of one copy; make a new cluster from a DatabaseSnapshot of this one (spec.bootstrap.snapshot.name)
                     - rule: has(self.storageClassName) || !has(oldSelf.storageClassName)
                       message: spec.storage.storageClassName cannot be removed; write the name of the class that the copies shall move to
-                    - rule: self.copies > 1 || !has(self.storageClassName) || (has(oldSelf.storageClassName) && self.storageClassName == oldSelf.storageClassName)
+                    - rule: "!has(self.copies) || self.copies > 1 || !has(self.storageClassName) || (has(oldSelf.storageClassName) && self.storageClassName == oldSelf.storageClassName)"
                       message: spec.storage.storageClassName cannot change in a cluster of one copy; make a new cluster from a DatabaseSnapshot of this one (spec.bootstrap.snapshot.name)
                 bootstrap:
                   description: Initial contents of the cluster. Immutable once the database exists, except for import.
@@ -2257,6 +2260,10 @@ spec:
                   description: Largest size requested for a persistent volume of the cluster.
                   type: string
                   maxLength: 24
+                copies:
+                  description: Number of copies of the data. Absent until storage has started, and spec.storage.copies can change until then.
+                  type: integer
+                  format: int32
                 survives:
                   description: The largest loss after which commits go on and all data can be read, as the copies are now. One of Zone, Node, Copy and Nothing.
                   type: string

@@ -24,6 +24,8 @@ spec:
         - {name: Phase, type: string, jsonPath: .status.phase}
         - {name: Nodes, type: string, jsonPath: .status.nodesReady}
         - {name: Clusters, type: integer, jsonPath: .status.clusters}
+        - {name: Free, type: string, jsonPath: .status.free}
+        - {name: Available, type: string, jsonPath: .status.available}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
         - {name: Message, type: string, jsonPath: .status.message, priority: 1}
       schema:
@@ -47,8 +49,10 @@ spec:
                   type: integer
                   format: int32
                   default: 6
-                  minimum: 3
                   maximum: 300
+                  x-kubernetes-validations:
+                    - rule: self >= 3
+                      message: a pool of fewer than three nodes cannot keep a cluster safe, because each copy needs its own; write 3 or more, such as 6
                 size:
                   description: Size of each node's persistent volume. When it is lowered, the nodes are replaced by smaller ones.
                   type: string
@@ -80,8 +84,87 @@ spec:
                     type: string
                     maxLength: 63
                     x-kubernetes-validations:
-                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      - &namespaceForm
+                        rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                         message: write lower-case letters and digits, with dashes only between them
+                namespaceSelector:
+                  description: Labels of further namespaces whose clusters may enter the pool. An empty selector admits all. Removing a label evicts no cluster.
+                  type: object
+                  properties:
+                    matchLabels:
+                      description: Labels that a namespace must have.
+                      type: object
+                      maxProperties: 32
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - &labelValueForm
+                            rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                            message: write the value of a label, such as production
+                    matchExpressions:
+                      description: Conditions that its labels must all meet.
+                      type: array
+                      maxItems: 32
+                      items:
+                        type: object
+                        required: [key, operator]
+                        properties:
+                          key:
+                            description: Key of the label.
+                            type: string
+                            maxLength: 317
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                                message: write the key of a label, such as example.com/team
+                          operator:
+                            description: How the label is compared.
+                            type: string
+                            enum: [In, NotIn, Exists, DoesNotExist]
+                          values:
+                            description: Values for In and NotIn.
+                            type: array
+                            maxItems: 100
+                            items:
+                              type: string
+                              maxLength: 63
+                              x-kubernetes-validations: [*labelValueForm]
+                        x-kubernetes-validations:
+                          - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
+                            message: "In and NotIn need values, and Exists and DoesNotExist take none; write for example {key: tier, operator: In, values: [dev]}"
+                namespaceLimits:
+                  description: How much each namespace may have, as the sum of the quotas of all its copies. Lowering a limit takes nothing away, and stops no repair.
+                  type: object
+                  properties:
+                    default:
+                      description: Limit of every namespace without an exception, also the pool's own. Without it, they have none.
+                      type: string
+                      maxLength: 24
+                      x-kubernetes-validations: &limitRules
+                        - rule: self.matches(r'^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$')
+                          message: write a quantity such as 30Gi, or 0Gi for nothing
+                        - rule: "!isQuantity(self) || quantity(self).compareTo(quantity('1000Pi')) <= 0"
+                          message: the limit is larger than any pool; write at most 1000Pi
+                    exceptions:
+                      description: Namespaces with another limit. An exception does not admit its namespace.
+                      type: array
+                      maxItems: 1000
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys: [name]
+                      items:
+                        type: object
+                        required: [name, limit]
+                        properties:
+                          name:
+                            description: Name of the namespace.
+                            type: string
+                            maxLength: 63
+                            x-kubernetes-validations: [*namespaceForm]
+                          limit:
+                            description: Its limit, such as 300Gi.
+                            type: string
+                            maxLength: 24
+                            x-kubernetes-validations: *limitRules
                 endpoints:
                   description: Values that clusters may have as an object store's endpoint. Stores without one, at AWS and Azure, are always allowed.
                   type: array
@@ -284,6 +367,27 @@ spec:
                   description: Number of clusters with a copy here.
                   type: integer
                   format: int32
+                free:
+                  description: Disk space that nothing is written to, on the nodes that answer and stay. A change of under 2% or 128Mi may not be shown.
+                  type: string
+                available:
+                  description: What those nodes can still give as quotas, with spec.overcommit. A cluster takes its size once for each copy.
+                  type: string
+                namespaces:
+                  description: The namespaces that have space in the pool.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        description: Name of the namespace.
+                        type: string
+                      used:
+                        description: Sum of the quotas of all its copies.
+                        type: string
+                      limit:
+                        description: Its limit from spec.namespaceLimits. Absent if it has none.
+                        type: string
                 zones:
                   description: Zones that take copies.
                   type: array

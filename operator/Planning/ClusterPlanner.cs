@@ -18,8 +18,11 @@ namespace Redoubt.Operator.Planning;
 /// </summary>
 public static class ClusterPlanner
 {
-    public static ClusterPlan Plan(ClusterSnapshot snapshot) =>
-        ClusterAdoption.Plan(snapshot) ?? HistoryPodPlan.AddTo(PlanCluster(snapshot), snapshot);
+    public static ClusterPlan Plan(ClusterSnapshot snapshot)
+    {
+        snapshot = CopiesPlan.WithDefault(snapshot);
+        return ClusterAdoption.Plan(snapshot) ?? HistoryPodPlan.AddTo(PlanCluster(snapshot), snapshot);
+    }
 
     private static ClusterPlan PlanCluster(ClusterSnapshot snapshot)
     {
@@ -44,7 +47,7 @@ public static class ClusterPlanner
         }
 
         if (OldReleasePlan.Refuses(draft) || ClusterAdoption.IsOvertaken(draft)
-            || OriginPlan.Refuses(draft) || RetainedVolumesPlan.Refuses(draft))
+            || OriginPlan.Refuses(draft) || CopiesPlan.Corrects(draft) || RetainedVolumesPlan.Refuses(draft))
         {
             return StatusPlan.Finish(draft);
         }

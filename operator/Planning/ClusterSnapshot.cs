@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Sleep;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.Tls;
 
@@ -53,6 +54,12 @@ public sealed record ClusterSnapshot
 
     /// <summary>The pool that it asks for and those that have its copies, as far as they exist.</summary>
     internal IReadOnlyList<StoragePool> Pools { get; init; } = [];
+
+    /// <summary>What a pool's rules need to know about the cluster's namespace.</summary>
+    internal NamespaceFacts NamespaceFacts { get; init; } = new();
+
+    /// <summary>Neither the spec nor the status has a number of copies; filled in by <see cref="Origins.CopiesPlan"/>.</summary>
+    public bool HasDefaultCopies { get; init; }
 
     /// <summary>The gateways of the pool that it asks for, and of the one that serves it.</summary>
     internal IReadOnlyList<SharedGatewayPod> SharedGateways { get; init; } = [];

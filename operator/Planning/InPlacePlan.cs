@@ -34,9 +34,9 @@ internal static class InPlacePlan
             if (decided.Follows == true ? PeerPlan.WantsRejoin(draft)
                 : decided.Groups is { } groups ? groups == draft.Snapshot.WantedGroups : wanted?.Id == decided.Id && (decided.PostgresVersion is null || decided.PostgresVersion == draft.Snapshot.WantedVersion))
             {
-                if (BranchHostPlan.AgainstAnotherVolume(draft) is { } branches)
+                if ((BranchHostPlan.AgainstAnotherVolume(draft) ?? draft.Tenancy.AgainstNewVolume()) is { } obstacle)
                 {
-                    draft.Event("RestoreCancelled", $"The cluster stays as it is for now: {branches}", warning: true);
+                    draft.Event("RestoreCancelled", $"The cluster stays as it is for now: {obstacle}", warning: true);
                     return true;
                 }
 
@@ -248,7 +248,7 @@ internal static class InPlacePlan
             InPlace.Obstacle.NoDatabase => "it has no database yet",
             InPlace.Obstacle.StillCopying => "it is still copying pages from its restore source; wait until status.restore.copied is true",
             InPlace.Obstacle.Branches => BranchHostPlan.AgainstAnotherVolume(draft),
-            _ => BranchHostPlan.AgainstDeciding(draft),
+            _ => BranchHostPlan.AgainstDeciding(draft) ?? draft.Tenancy.AgainstNewVolume(),
         };
 
     private static RestoreStatus? InArchive(PlanDraft draft, RestoreToSpec wanted)

@@ -147,6 +147,7 @@ internal static class StatusPlan
             FailedComputeImage = draft.FailedComputeImage,
             LastRestart = restart,
             StorageSize = LargestSize(draft),
+            Copies = Origins.CopiesPlan.Fixed(draft),
             StoragePool = draft.Snapshot.Claims.OfType<PooledClaim>().FirstOrDefault()?.Pool.ToString(),
             StorageResizingSince = draft.Growth?.ResizingSince,
             Archive = archive,
@@ -349,6 +350,8 @@ internal static class StatusPlan
         { Restore.RootVolumeId: not null } when !draft.WasOpened || draft.IsFirstStart => ClusterPhases.Upgrading,
         { OldStatus.Restoring: not null } or { Restore.Id: not null, WasOpened: false } => ClusterPhases.Restoring,
         { WasOpened: true, IsFirstStart: false } => ClusterPhases.Recovering,
+        { Primary: not null } when draft.Snapshot.Refusals.FirstOrDefault(r => r.IsTold && r.Subject == StepSubject.PodsOf(Names.Gateway))
+            is { } refusal => Phases.Of(ClusterPhases.Starting, refusal.ToProblem(draft.Spec).Reason),
         { Primary: not null } => ClusterPhases.Starting,
         _ => $"{ClusterPhases.Creating} ({draft.Copies.Count(c => c.IsReady)} of {draft.Shape.Copies})",
     };

@@ -61,10 +61,10 @@ public sealed class ClusterController(
         userSecrets.Changed += queue.Add;
 
         var definitions = Definitions.KeepAsync(api, log, stop.Token);
-        var tasks = caches.All.Concat([caches.Volumes, caches.Namespaces, caches.Pools, caches.PoolClaims, caches.EndpointSlices]).Select(i => i.RunAsync(stop.Token)).ToList();
+        var tasks = caches.All.Concat([caches.Volumes, caches.Namespaces, caches.Quotas, caches.Pools, caches.PoolClaims, caches.EndpointSlices]).Select(i => i.RunAsync(stop.Token)).ToList();
         try
         {
-            await Task.WhenAll([.. caches.All.Select(i => i.Synced), caches.Namespaces.Answered, caches.Pools.Answered, caches.PoolClaims.Answered]).WaitAsync(cancel);
+            await Task.WhenAll([.. caches.All.Select(i => i.Synced), caches.Namespaces.Answered, caches.Quotas.Answered, caches.Pools.Answered, caches.PoolClaims.Answered]).WaitAsync(cancel);
             Log.CachesFilled(log);
             IsRunning = true;
             tasks.Add(new MembershipController(options, api, caches, monitor, events, time, log).RunAsync(stop.Token));

@@ -83,6 +83,7 @@ public sealed class ClusterReconciler(
                 && caches.ConfigMaps.Get(key with { Name = Names.PostgresConfig(key.Name) })?.Metadata.Annotation(StreamNames.LogicalAnnotation) is not null,
             Streams = caches.Streams.OwnedBy(key),
             Pools = [.. caches.PoolsOf(cluster).Select(caches.Pools.Get).OfType<StoragePool>()],
+            NamespaceFacts = caches.FactsAbout(key.Namespace),
             SharedGateways = caches.SharedGateways.Of(cluster),
             HadPool = caches.NetworkPolicies.Get(key with { Name = PoolNames.Routes(key.Name) }) is not null,
             ResolvesPooledCopies = dns.Resolves(cluster),

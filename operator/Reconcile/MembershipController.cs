@@ -89,7 +89,10 @@ public sealed class MembershipController(
             }
 
             var record = MembershipRecord.Decode(volume, map);
-            var shape = VolumeShape.ForCopies(cluster.Spec.Storage.Copies, ClaimBuilder.GroupsOf(claim) ?? cluster.Spec.Storage.Groups);
+
+            // A new cluster's storage may run before its status has the number of copies.
+            var shape = VolumeShape.ForCopies(
+                ClaimBuilder.CopiesOf(claim) ?? cluster.Spec.Storage.Copies, ClaimBuilder.GroupsOf(claim) ?? cluster.Spec.Storage.Groups);
             var wanted = WantedLayout(cluster, pods.Key, shape);
             bool hasLayout = new Reconfiguration(shape, []) { Layout = wanted }.HasLayout(record);
             bool isUnsettled = IsUnsettled(segments, hasRecord: map is not null) || !hasLayout
@@ -103,7 +106,7 @@ public sealed class MembershipController(
                     cancel);
             }
 
-            pauses.Add(isUnsettled ? Poll : copies.Count < cluster.Spec.Storage.Copies ? DegradedPoll : SettledPoll);
+            pauses.Add(isUnsettled ? Poll : copies.Count < shape.Copies ? DegradedPoll : SettledPoll);
         }
 
         return pauses.Min();
@@ -120,7 +123,7 @@ public sealed class MembershipController(
     /// <summary>The spec's page layout; null: the pages stay where they are, as they do in an earlier volume.</summary>
     private static PageLayout? WantedLayout(DatabaseCluster cluster, int generation, VolumeShape shape) =>
         cluster.Spec is { Paused: false, Storage: var spec } && generation == Names.StorageGeneration(cluster)
-        && (shape.Groups == spec.Groups || spec.Groups > 1)
+        && shape.Copies == spec.Copies && (shape.Groups == spec.Groups || spec.Groups > 1)
         && PageLayoutPlan.Refusal(spec, spec.Groups) is null ? PageLayoutPlan.Wanted(spec) : null;
 
     private async Task IssueAsync(

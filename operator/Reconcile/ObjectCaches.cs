@@ -40,6 +40,7 @@ public sealed class ObjectCaches
             Claims.SetStandIn(ObjectKey.Of((now ?? old)!), now is null ? null : PooledClaim.Of(now));
             Pods.SetStandIn(ObjectKey.Of((now ?? old)!), now is null ? null : TenantPod.Of(now));
         };
+        Quotas = new Informer<V1ResourceQuota>(api, watchNamespace, null, q => new ObjectKey(q.Namespace(), ""), log, metrics);
         SharedGateways = new(this);
         Nodes = new Informer<V1Node>(api, null, null, _ => null, log, metrics);
         Namespaces = new Informer<V1Namespace>(api, null, null, _ => null, log, metrics);
@@ -115,6 +116,9 @@ public sealed class ObjectCaches
     /// <summary>For their labels. Not among <see cref="All"/>: the chart of release 0.4.0 does not let the operator read them.</summary>
     public Informer<V1Namespace> Namespaces { get; }
 
+    /// <summary>By their namespace, with an empty name. Not among <see cref="All"/>, for the same reason as <see cref="Namespaces"/>.</summary>
+    public Informer<V1ResourceQuota> Quotas { get; }
+
     public Informer<V1StorageClass> StorageClasses { get; }
 
     /// <summary>What storage holds beyond these objects.</summary>
@@ -160,6 +164,14 @@ public sealed class ObjectCaches
 
             static string Essence(StoragePool? pool) =>
                 $"{pool?.Generation()} {pool?.Status?.Nodes is null} {pool?.Status?.Image} {string.Join(' ', pool?.Status?.Zones ?? [])}";
+        };
+        Namespaces.Changed += (old, now) =>
+        {
+            // A pool may admit them now. Pools themselves are planned every few seconds.
+            if (now is not null && !SameLabels(old?.Metadata.Labels, now.Metadata.Labels))
+            {
+                Clusters.All.Where(c => c.Namespace() == now.Name() && c.Spec.Storage.Pool is not null).Select(c => ObjectKey.Of(c)).ToList().ForEach(clusterChanged);
+            }
         };
         Nodes.Changed += (old, now) =>
         {
@@ -279,6 +291,21 @@ public sealed class ObjectCaches
     /// <summary>The pool that a cluster asks for, and those that have its copies.</summary>
     internal IEnumerable<ObjectKey> PoolsOf(DatabaseCluster cluster) =>
         Claims.OwnedBy(ObjectKey.Of(cluster)).Select(c => c.InPool()).Append(cluster.WantedPool()).OfType<ObjectKey>().Distinct();
+
+    /// <summary>What the rules of pools need to know about one namespace; null: about all.</summary>
+    internal NamespaceFacts FactsAbout(string? ns)
+    {
+        // Before the objects are read, or a cache could fill in between and pass for empty.
+        bool knowsLabels = Namespaces.Synced.IsCompletedSuccessfully, knowsQuotas = Quotas.Synced.IsCompletedSuccessfully;
+        var namespaces = ns is null ? Namespaces.All : new[] { Namespaces.Get(new ObjectKey("", ns)) }.OfType<V1Namespace>();
+        var quotas = ns is null ? Quotas.All : Quotas.OwnedBy(new ObjectKey(ns, ""));
+        return new NamespaceFacts
+        {
+            Namespaces = knowsLabels ? [.. namespaces] : null,
+            Quotas = knowsQuotas ? [.. quotas] : null,
+            Uses = Pools.All.DistinctBy(pool => ObjectKey.Of(pool)).ToDictionary(pool => ObjectKey.Of(pool), pool => pool.Status?.Namespaces ?? []),
+        };
+    }
 
     /// <summary>The PersistentVolumes that a cluster's claims are bound to.</summary>
     public IReadOnlyList<V1PersistentVolume> VolumesOf(ObjectKey cluster) =>

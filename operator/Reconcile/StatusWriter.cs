@@ -18,8 +18,9 @@ public sealed class StatusWriter(KubeApi api, TimeProvider time)
 
     /// <summary>
     /// No cluster waits for a definition with these fields. Without the first no version can change, and the pods report the others.
+    /// A definition without <c>copies</c> keeps that number in the spec.
     /// </summary>
-    private static readonly string[] Dispensable = ["postgresVersion", "architecture", "survives"];
+    private static readonly string[] Dispensable = ["postgresVersion", "architecture", "survives", "copies"];
 
     /// <summary>A status that was refused is not written again before.</summary>
     private static readonly TimeSpan RefusedPause = TimeSpan.FromMinutes(2);

@@ -29,6 +29,7 @@ public sealed record ResourceType(string Group, string Version, string Kind, str
     public static readonly ResourceType Secrets = new("", "v1", "Secret", "secrets");
     public static readonly ResourceType ConfigMaps = new("", "v1", "ConfigMap", "configmaps");
     public static readonly ResourceType ServiceAccounts = new("", "v1", "ServiceAccount", "serviceaccounts");
+    public static readonly ResourceType Quotas = new("", "v1", "ResourceQuota", "resourcequotas");
     public static readonly ResourceType Events = new("", "v1", "Event", "events");
     public static readonly ResourceType Nodes = new("", "v1", "Node", "nodes", Namespaced: false);
     public static readonly ResourceType Namespaces = new("", "v1", "Namespace", "namespaces", Namespaced: false);
@@ -55,6 +56,7 @@ public sealed record ResourceType(string Group, string Version, string Kind, str
         [typeof(V1Secret)] = Secrets,
         [typeof(V1ConfigMap)] = ConfigMaps,
         [typeof(V1ServiceAccount)] = ServiceAccounts,
+        [typeof(V1ResourceQuota)] = Quotas,
         [typeof(Corev1Event)] = Events,
         [typeof(V1PersistentVolume)] = Volumes,
         [typeof(V1Node)] = Nodes,

@@ -25,6 +25,15 @@ public sealed class StoredPoolTests
     }
 
     [Fact]
+    public void A_new_cluster_in_a_pool_of_three_nodes_gets_three_copies_unless_it_says_otherwise()
+    {
+        var up = new UpRequest("shop") { StoragePool = Path.Combine(Releases, "pool-format-1") };
+        Assert.Equal(3, DesiredSpec.Of(null, up).Copies);
+        Assert.Equal(1, DesiredSpec.Of(null, up with { Copies = 1 }).Copies);
+        Assert.Equal(6, DesiredSpec.Of(DesiredSpec.Of(null, new UpRequest("shop")), up).Copies);
+    }
+
+    [Fact]
     public void Up_keeps_pool_and_size_and_refuses_what_a_pool_cannot_do()
     {
         var up = new UpRequest(_spec.Name);

@@ -173,7 +173,6 @@ public sealed partial class AdmissionTests : IAsyncLifetime
         Assert.Contains(advice, Assert.Throws<ApiException>(() => harness.Apply("{}", name)).Message, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("{storage: {copies: 6}}", "{storage: {copies: 3}}", "cannot change on an existing cluster")]
     [InlineData("{storage: {copies: 1, storageClassName: a}}", "{storage: {copies: 1, storageClassName: b}}", "cannot change")]
     [InlineData("{storage: {storageClassName: a}}", "{storage: {}}", "cannot be removed")]
     [InlineData("{database: {name: a}}", "{database: {name: b}}", "CREATE DATABASE")]

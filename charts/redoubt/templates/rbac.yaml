@@ -49,6 +49,10 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
+  # Copies in a pool count in their namespace's quota of storage.
+  - apiGroups: [""]
+    resources: [resourcequotas]
+    verbs: [get, list, watch]
   # A copy in a pool keeps the host name of a storage pod.
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]

@@ -24,6 +24,7 @@ internal static class DurableStatus
     {
         VolumeId = status.VolumeId,
         StorageGeneration = status.StorageGeneration,
+        Copies = status.Copies,
 
         // Only the fact that the volume was opened is kept. The real epoch changes with every new writer.
         Epoch = status.Epoch > 0 ? 1 : null,

@@ -45,6 +45,9 @@ public static class ClaimBuilder
     /// <summary>What must be the same for a cluster that takes up retained volumes: copies, groups, PostgreSQL's version.</summary>
     public static string Shape(DatabaseClusterSpec spec) => $"copies-{spec.Storage.Copies}.groups-{spec.Storage.Groups}.pg-{spec.Postgres.Version}";
 
+    /// <summary>Copies of the volume that a PersistentVolumeClaim or a PoolClaim is of; null: it names no possible number.</summary>
+    public static int? CopiesOf(IMetadata<V1ObjectMeta> claim) => Part(claim, "copies-") is (1 or 3 or 6) and var copies ? copies : null;
+
     /// <summary>Protection groups of the volume that a claim is of; null: it does not say.</summary>
     public static int? GroupsOf(V1PersistentVolumeClaim claim) => Part(claim, "groups-");
 
@@ -68,7 +71,7 @@ public static class ClaimBuilder
     public static RestoreStatus? CloneSourceOf(V1PersistentVolumeClaim? claim) =>
         claim is not null && RestoreOf(claim) is { Id: null, Pin: not null, Cluster: not null } source ? source : null;
 
-    private static int? Part(V1PersistentVolumeClaim claim, string prefix) =>
+    private static int? Part(IMetadata<V1ObjectMeta> claim, string prefix) =>
         claim.Metadata.Label(Names.ShapeLabel)?.Split('.').FirstOrDefault(p => p.StartsWith(prefix, StringComparison.Ordinal)) is { } part
         && int.TryParse(part.AsSpan(prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : null;
 }

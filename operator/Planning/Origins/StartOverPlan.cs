@@ -93,7 +93,10 @@ internal static class StartOverPlan
 
         var unclaimed = status.Unclaimed ?? [];
         var own = unclaimed.Where(copy => copy.Empty != true && GenerationOf(copy) > 0).ToList();
-        if (own.FindAll(copy => copy.Volume == draft.Cluster.GetAnnotation(AdoptVolume)) is [_, ..] chosen)
+
+        // The list may lack copies, so it does not prove their number. The default could differ from it, once the pool has grown.
+        if (!draft.Snapshot.HasDefaultCopies
+            && own.FindAll(copy => copy.Volume == draft.Cluster.GetAnnotation(AdoptVolume)) is [_, ..] chosen)
         {
             Claim(draft, chosen, status);
         }
@@ -105,7 +108,7 @@ internal static class StartOverPlan
             draft.Problems.Add(new Problem(
                 DataExists,
                 $"StoragePool {draft.Tenancy.Wanted} holds the data of an earlier {draft.Name}, whose PoolClaims are gone. "
-                + $"To go on with it, give this cluster the same version and number of copies, and run: {commands}. {Anew(draft)}",
+                + $"To go on with it, write its version and its spec.storage.copies into this cluster, and run: {commands}. {Anew(draft)}",
                 Blocks: true));
         }
         else if (status.Nodes!.Count(node => node.State == "Down") >= draft.Shape.Copies

@@ -15,6 +15,10 @@ internal sealed class ClaimAdmission(PoolView view)
     private readonly ILookup<string, TenantStatus> _copiesOf = view.Answers.Values.SelectMany(node => node.Tenants)
         .Where(tenant => tenant.Owner.Length > 0).ToLookup(tenant => tenant.Id.Volume);
 
+    private readonly ILookup<(string Node, string Placement), string> _volumesAt = view.Answers
+        .SelectMany(node => node.Value.Tenants.Select(tenant => (Node: node.Key, tenant.Id)))
+        .ToLookup(copy => (copy.Node, copy.Id.Placement), copy => copy.Id.Volume);
+
     private readonly ILookup<ObjectKey, PoolClaim> _claimsOf = view.Claims.ToLookup(claim => claim.Cluster());
 
     /// <summary>The copies with data whose volume no claim names, apart from claims that are reserved for an upgrade.</summary>
@@ -45,6 +49,9 @@ internal sealed class ClaimAdmission(PoolView view)
 
     public IEnumerable<PoolClaim> OfSameCluster(PoolClaim claim) => _claimsOf[claim.Cluster()];
 
+    /// <summary>The copies of a volume on the nodes that answer.</summary>
+    public IEnumerable<TenantStatus> CopiesOf(string volume) => _copiesOf[volume];
+
     /// <summary>Whether a claim has a copy here, or is about to. No other may hold up a drain, a roll or a deletion.</summary>
     public bool Counts(PoolClaim claim) => claim.Spec.Node is not null
         && (claim.Status?.QuotaBytes is not null || Against(claim) is null || (LaterVolume(claim) is not null && !IsAnothers(claim)));
@@ -58,9 +65,13 @@ internal sealed class ClaimAdmission(PoolView view)
         _ when !Guid.TryParseExact(claim.Volume(), "D", out _) => $"it needs the label {Names.VolumeLabel}",
         _ when IsAnothers(claim) =>
             "its volume belongs to other claims in this pool; restore a copy of a database from its archive instead",
+
+        // Its quota would otherwise pay for one new copy after the other.
+        _ when OtherVolume(claim) is { } placed =>
+            $"its copy is of volume {placed}; write that into its label {Names.VolumeLabel} again",
         _ when LaterVolume(claim) is { } later => PoolRules.Overtaken(later),
         _ when _copiesOf.Contains(claim.Volume()) || OfSameCluster(claim).Any(other => other.Status?.QuotaBytes is not null) => null,
-        _ => PoolRules.AgainstNewcomer(view.Pool, claim.Namespace()) is { } why ? $"the pool {why}" : null,
+        _ => PoolRules.AgainstNewcomer(view.Pool, view.NamespaceFacts, claim.Namespace()) is { } why ? $"the pool {why}" : null,
     };
 
     public static bool HasData(TenantStatus copy) => copy.Owner.Length > 0 && (copy.Phase == TenantPhase.Open || copy.UsedBytes > 0);
@@ -68,6 +79,13 @@ internal sealed class ClaimAdmission(PoolView view)
     private static bool IsReserved(PoolClaim claim) => claim.Metadata.Label(Names.ReservedLabel) is not null;
 
     private static int GenerationOf(PoolClaim claim) => Names.StorageGeneration(claim.Cluster().Name, claim.Name());
+
+    /// <summary>The volume of the copy at the claim's placement, if the claim names none that is there.</summary>
+    private string? OtherVolume(PoolClaim claim)
+    {
+        var placed = _volumesAt[(claim.Spec.Node ?? "", claim.Spec.Placement ?? "")];
+        return placed.Contains(claim.Volume()) ? null : placed.FirstOrDefault();
+    }
 
     private PoolClaim Newest(PoolClaim claim) => OfSameCluster(claim).Where(own => !IsReserved(own)).MaxBy(GenerationOf) ?? claim;
 }

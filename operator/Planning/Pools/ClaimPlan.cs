@@ -36,6 +36,7 @@ internal sealed class ClaimPlan(PoolDraft draft)
         }
 
         unclaimed.Finish();
+        draft.Unpromised = _placement.Unpromised();
     }
 
     private static PoolClaimStatus Waiting(string why) => new() { Phase = ClaimPhases.Pending, Message = why };
@@ -60,6 +61,10 @@ internal sealed class ClaimPlan(PoolDraft draft)
         string? granted = siblings.Where(other => other.Copy() == claim.Copy()).Max(other => other.Status?.MoveTo);
         var others = draft.Members.Select(member => member.Name).Where(name => name != granted);
         long quota = LeastQuota(claim);
+        if (draft.Ledger.Against(claim, quota) is { } excess)
+        {
+            return Waiting(excess);
+        }
 
         // The first choice is the node that the pool has granted for this copy's move, and the second is any node without a copy.
         if ((Choose([.. taken, .. others]) ?? Choose(taken)) is not { } node || claim.DeletionTimestamp() is not null)
@@ -71,6 +76,7 @@ internal sealed class ClaimPlan(PoolDraft draft)
         }
 
         _placement.Count(new GrantedMove(Arrival(claim, quota), node));
+        draft.Ledger.Count(claim, quota);
         draft.Bind(claim, node, Guid.NewGuid().ToString());
         return null;
 
@@ -105,9 +111,8 @@ internal sealed class ClaimPlan(PoolDraft draft)
 
         // Grant the wanted size if it fits, or else the least acceptable one, or else the quota that the copy already has.
         long quota = ((long[])[wanted, Math.Max(had, LeastQuota(claim))])
-            .FirstOrDefault(bytes => bytes <= had || _placement.Fits(node.Member(), claim.Volume(), bytes), had);
-        string? shortage = quota == wanted ? null
-            : $"node {node.Name} has no room for {claim.Spec.Size}; raise the pool's spec.size or spec.overcommit, or ask for less";
+            .FirstOrDefault(bytes => bytes <= had || AgainstQuota(claim, node, bytes) is null, had);
+        string? shortage = quota == wanted ? null : AgainstQuota(claim, node, wanted);
         if (quota == 0)
         {
             return Waiting(shortage!);
@@ -120,6 +125,7 @@ internal sealed class ClaimPlan(PoolDraft draft)
         }
 
         _placement.Count(new GrantedMove(Arrival(claim, quota), node.Name));
+        draft.Ledger.Count(claim, quota);
         draft.Orders.Add(new NodeOrder(node, IdOf(claim), claim, quota, draft.Admission.SuccessorOf(claim)));
         var result = draft.View.Orders.GetValueOrDefault(claim.Uid());
         return old with
@@ -139,6 +145,14 @@ internal sealed class ClaimPlan(PoolDraft draft)
             ServiceAddress = node.Service?.Spec.ClusterIP ?? old.ServiceAddress,
             Machine = node.Pod?.Spec.NodeName,
         };
+    }
+
+    /// <summary>Why a bound claim cannot get a larger quota; null: it can.</summary>
+    private string? AgainstQuota(PoolClaim claim, PoolNode node, long quota)
+    {
+        string? shortage = _placement.Fits(node.Member(), claim.Volume(), quota) ? null
+            : $"node {node.Name} has no room for {claim.Spec.Size}; raise the pool's spec.size or spec.overcommit, or ask for less";
+        return draft.Ledger.Against(claim, quota) ?? shortage;
     }
 
     private void Delete(PoolClaim claim)

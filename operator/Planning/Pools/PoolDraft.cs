@@ -47,6 +47,11 @@ internal sealed class PoolDraft
 
     public ClaimAdmission Admission { get; }
 
+    public NamespaceLedger Ledger => field ??= new(this);
+
+    /// <summary>Bytes that the <see cref="Members"/> can still promise as quotas; filled in by <see cref="ClaimPlan"/>.</summary>
+    public decimal Unpromised { get; set; }
+
     /// <summary>By node, the claims that have or will have a copy here (see <see cref="ClaimAdmission.Counts"/>).</summary>
     public ILookup<string, PoolClaim> ClaimsOn { get; }
 

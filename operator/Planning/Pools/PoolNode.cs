@@ -32,6 +32,10 @@ internal sealed record PoolNode(string Name, string Zone)
 
     public TenantStatus? Find(TenantId id) => Answer?.Tenants.FirstOrDefault(tenant => tenant.Id.Equals(id));
 
+    /// <summary>The bytes of its disk that nothing is written to. The node must have answered.</summary>
+    public double FreeBytes() =>
+        Math.Clamp(Member().Status.TotalBytes - Answer!.Tenants.Sum(tenant => (double)tenant.UsedBytes), 0, Answer.FreeBytes);
+
     /// <summary>A folder on a machine's disk reports that whole disk, so the volume's size counts too.</summary>
     public PoolMember Member() => new(Name, Zone, new NodeStatus
     {

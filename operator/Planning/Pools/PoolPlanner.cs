@@ -30,7 +30,7 @@ internal static class PoolPlanner
         {
             // Nothing can be created, and no disk is let go: a silent node may have copies that no claim names.
             new ClaimPlan(draft).Plan();
-            draft.Status = PoolStatusPlan.Build(draft);
+            draft.Status = PoolSpace.AddTo(PoolStatusPlan.Build(draft), draft);
             return draft;
         }
 
@@ -45,7 +45,7 @@ internal static class PoolPlanner
             new SharedGatewayPlan(draft).Plan(id);
         }
 
-        draft.Status = PoolStatusPlan.Build(draft);
+        draft.Status = PoolSpace.AddTo(PoolStatusPlan.Build(draft), draft);
         return draft;
     }
 
@@ -54,7 +54,7 @@ internal static class PoolPlanner
         var pool = draft.Pool;
         var inside = draft.View.Claims.Where(claim => claim.Status?.QuotaBytes is not null).Select(claim => claim.Namespace());
         draft.Apply(draft.Builder.Account());
-        draft.Apply(draft.Builder.Network([pool.Namespace(), .. pool.Spec.Namespaces ?? [], .. inside]));
+        draft.Apply(draft.Builder.Network([.. draft.View.NamespaceFacts.AdmittedBy(pool), .. inside]));
         if (pool.Spec.Monitoring.PodMonitor)
         {
             draft.Steps.Add(new PlanStep.Apply(draft.Builder.Monitor(), Optional: true));
@@ -67,6 +67,11 @@ internal static class PoolPlanner
         if (pool.Spec.Drain?.FirstOrDefault(name => name != PoolNames.Node(pool.Name(), PoolNames.NumberOf(name))) is { } foreign)
         {
             draft.Problems.Add(new Problem("DrainStalled", $"{foreign} in spec.drain is no node of this pool: write one of status.nodes"));
+        }
+
+        if (pool.Spec.NamespaceSelector is not null && draft.View.NamespaceFacts.Namespaces is null)
+        {
+            draft.Problems.Add(new Problem("OperatorForbidden", $"The pool {PoolRules.BlindSelector}"));
         }
 
         if (pool.Spec.StorageClassName is { } named && draft.View.StorageClasses.All(known => known.Name() != named))

@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.V1;
 
@@ -30,6 +31,8 @@ internal sealed record PoolView(StoragePool Pool, OperatorOptions Options, DateT
 
     public IReadOnlyList<V1StorageClass> StorageClasses { get; init; } = [];
     public IReadOnlyList<PoolClaim> Claims { get; init; } = [];
+
+    public NamespaceFacts NamespaceFacts { get; init; } = new();
 
     /// <summary>Claims that are being deleted, and that no cluster uses.</summary>
     public IReadOnlySet<ObjectKey> Released { get; init; } = new HashSet<ObjectKey>();

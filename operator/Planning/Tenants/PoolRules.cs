@@ -7,11 +7,16 @@ namespace Redoubt.Operator.Planning.Tenants;
 /// <summary>Rules on whom a pool serves, checked for a cluster and again for each claim. Each answer follows the pool's name.</summary>
 internal static class PoolRules
 {
-    public static string? AgainstNewcomer(StoragePool pool, string ns) => pool switch
+    public const string BlindSelector = "admits nobody by spec.namespaceSelector, because the operator may not read namespaces: "
+        + "install the roles of its chart, or list the namespaces in spec.namespaces";
+
+    public static string? AgainstNewcomer(StoragePool pool, NamespaceFacts facts, string ns) => pool switch
     {
         _ when pool.DeletionTimestamp() is not null => "is being deleted: choose another pool",
-        _ when ns == pool.Namespace() || pool.Spec.Namespaces?.Contains(ns) == true => null,
-        _ => $"is not open to namespace {ns}: add that to its spec.namespaces",
+        _ when facts.AdmittedBy(pool).Contains(ns) => null,
+        { Spec.NamespaceSelector: null } => $"is not open to namespace {ns}: add that to its spec.namespaces",
+        _ when facts.Namespaces is null => BlindSelector,
+        _ => $"is not open to namespace {ns}: add that to its spec.namespaces, or give it the labels of its spec.namespaceSelector",
     };
 
     /// <summary>Why a pool serves no claim of a cluster whose objects have gone back in time.</summary>

@@ -18,6 +18,8 @@ internal sealed class TenantPlan(PlanDraft draft)
 
     private const string AwaitsDns = "waits for a check of the DNS server";
 
+    private Lazy<string?>? _lackOfSpace;
+
     public ObjectKey? Wanted => draft.Cluster.WantedPool();
 
     /// <summary>Where new disks go. A pool that refuses the cluster does not keep a lost copy from getting a dedicated one.</summary>
@@ -35,7 +37,7 @@ internal sealed class TenantPlan(PlanDraft draft)
     public Problem? Obstacle => Wanted is null || Against() is not { } why ? null
         : new Problem(Refused, $"StoragePool {Wanted} {why}", Blocks: !draft.WasOpened)
         {
-            IsTransient = Pool?.Status?.Nodes is null || why == AwaitsDns,
+            IsTransient = Pool?.Status?.Nodes is null || why is AwaitsDns or SpaceRules.AwaitsCount,
         };
 
     /// <summary>Whether the cluster's pools run their wanted image. A compute must not get a new release before its storage has.</summary>
@@ -64,6 +66,10 @@ internal sealed class TenantPlan(PlanDraft draft)
 
     /// <summary>Whether the pool would restart a tenant with the present spec. If not, a serving tenant is left running.</summary>
     public bool WouldRestart(TenantPod pod) => Find(pod.Stored!.Pool()) is { } pool && AgainstStores(pool) is null;
+
+    /// <summary>Why the cluster's pool has no space for another volume beside this one; null: it has, or there is no pool.</summary>
+    public string? AgainstNewVolume() =>
+        Find(Target) is { } pool && TenantSpace.AgainstVolume(draft, pool) is { } why ? $"StoragePool {Target} {why}" : null;
 
     /// <summary>The quota to ask for. It is not lowered so far that the copy would be short of space.</summary>
     public string QuotaOf(CopyState copy)
@@ -103,22 +109,28 @@ internal sealed class TenantPlan(PlanDraft draft)
     private string? Against() => Pool switch
     {
         null => "does not exist, or belongs to another operator: create it, or correct spec.storage.pool",
-        var pool when !IsInside && PoolRules.AgainstNewcomer(pool, draft.Cluster.Namespace()) is { } why => why,
+        var pool when !IsInside && PoolRules.AgainstNewcomer(pool, draft.Snapshot.NamespaceFacts, draft.Cluster.Namespace()) is { } why =>
+            why,
         { Spec: var spec } when spec.TopologyKey != draft.Spec.Storage.TopologyKey =>
             $"has its zones in {spec.TopologyKey}: create the cluster with that as spec.storage.topologyKey",
         { Spec: var spec } when !IsInside && spec.Nodes < draft.Shape.Copies =>
-            $"has {spec.Nodes} nodes for {draft.Shape.Copies} copies: raise its spec.nodes, or create the cluster with 3 copies",
+            $"has {spec.Nodes} nodes for {draft.Shape.Copies} copies, which need one each: raise its spec.nodes, or "
+            + (draft.OldStatus.Copies is null ? "set spec.storage.copies to 3" : "choose another pool"),
         { Status: null or { Nodes: null } } => "has no nodes yet",
         { Spec: var spec } when !IsInside && draft.Spec.Storage.StorageClassName is { } own && own != spec.StorageClassName =>
             $"does not use the StorageClass {own}: remove spec.storage.storageClassName to accept the pool's",
         { Status.Zones: { } zones } when !IsInside && draft.Spec.Storage.Zones is { } own && zones.Except(own).Any() =>
             $"has nodes in {string.Join(", ", zones.Except(own))}: add that to spec.storage.zones, or remove the field",
         var pool when AgainstStores(pool) is { } why => why,
+        var pool when !IsInside && LackOfSpace(pool) is { } why => why,
         _ when IsInside || draft.Snapshot.ResolvesPooledCopies == true => null,
         _ when draft.Snapshot.ResolvesPooledCopies is null => AwaitsDns,
         _ => "cannot be used, because a test name that the operator publishes in an EndpointSlice does not resolve. kube-dns reads no "
             + "EndpointSlices: use a DNS server that does, such as CoreDNS, or remove spec.storage.pool",
     };
+
+    /// <summary>The first answer stands. The size may grow later in the plan, and a refusal that came then would not be reported.</summary>
+    private string? LackOfSpace(StoragePool pool) => (_lackOfSpace ??= new(() => TenantSpace.AgainstNewcomer(draft, pool))).Value;
 
     private string? AgainstStores(StoragePool pool) => new[] { draft.Spec.ObjectStore, draft.Origin.Store }
         .Select(store => store is null ? null : PoolRules.AgainstStore(pool, store.Locator(ObjectStoreParts.SourceFolder)))

@@ -22,6 +22,7 @@ internal sealed partial class PoolController(
     private readonly WorkQueue<ObjectKey> _queue = new(time, TimeSpan.FromMilliseconds(50), Quiet);
     private readonly Expectations _expectations = new(TimeProvider.System);
     private readonly Refusals _refusals = new(time);
+    private readonly SerialPlanner _planner = new();
     private readonly ConcurrentDictionary<ObjectKey, (NodeCalls Nodes, GatewayCalls Gateways)> _calls = new();
 
     public async Task RunAsync(CancellationToken cancel)
@@ -81,7 +82,7 @@ internal sealed partial class PoolController(
         var certificates = caches.Secrets.Get(key with { Name = PoolNames.TlsSecret(key.Name) });
         var (answers, owesOrders) = (calls.AskAsync(view.Pods, certificates, cancel), gateways.SendAsync(view, certificates, cancel));
         await Task.WhenAll(answers, owesOrders);
-        var plan = PoolPlanner.Plan(
+        var plan = _planner.Plan(
             view with { Answers = await answers, Orders = calls.Results, Misses = gateways.Misses, Refusals = _refusals.Of(key) });
         foreach (var done in await executor.DoAsync(pool, plan.Steps, cancel))
         {
@@ -134,6 +135,7 @@ internal sealed partial class PoolController(
     private void Forget(ObjectKey key)
     {
         PoolSeries.Publish(metrics, key, null);
+        _planner.Forget(key);
         if (_calls.TryRemove(key, out var calls))
         {
             calls.Nodes.Dispose();

@@ -33,6 +33,7 @@ internal sealed class PoolObserver(OperatorOptions options, KubeApi api, ObjectC
             Machines = [.. caches.Nodes.All],
             StorageClasses = [.. caches.StorageClasses.All],
             Claims = claims,
+            NamespaceFacts = caches.FactsAbout(null),
             Volumes = [.. claims.GroupBy(claim => claim.Cluster(), claim => claim.Volume()).SelectMany(VolumesOf)],
         };
     }

@@ -24,10 +24,9 @@ internal static class PoolSeries
     private static (string[], double)[] BytesOf(PoolNode node, StoragePool pool)
     {
         var (size, answer) = ((double)node.Member().Status.TotalBytes, node.Answer!);
-        double unused = size - answer.Tenants.Sum(tenant => (double)tenant.UsedBytes);
         return
         [
-            ([node.Name, "size"], size), ([node.Name, "free"], Math.Clamp(unused, 0, answer.FreeBytes)),
+            ([node.Name, "size"], size), ([node.Name, "free"], node.FreeBytes()),
             ([node.Name, "promised"], answer.Tenants.Sum(NodeLoad.Promise)), ([node.Name, "promisable"], size * pool.Spec.Overcommit),
         ];
     }

@@ -21,7 +21,7 @@ internal static class UpCommand
         var name = SharedOptions.Cluster<string?>().WithNote("Default: the manifest's, or demo.");
         var dir = ClusterOptions.Dir();
         var postgres = SharedOptions.Value<int?>("--postgres", "MAJOR", "PostgreSQL version: 17, 18 or 19 (default: 17).");
-        var copies = new Option<int?>("--copies") { Description = "Number of storage copies: 6, 3 or 1 (default: 6)." };
+        var copies = new Option<int?>("--copies") { Description = "Copies: 6, 3 or 1 (default: 6; 3 in a small pool)." };
         var groups = SharedOptions.Value<int?>("--groups", "N", "Protection groups that stripe pages (default: 1).");
         var pageCopies = SharedOptions.Value<int?>("--page-copies", "N", "Copies that hold each page: 6 or 3 (default: all).");
         var pageShards = SharedOptions.Value<int?>("--page-shards", "N", "Shards: 1, or 2 with --page-copies 3 (default: 1).");

@@ -9,7 +9,7 @@ namespace Redoubt.Control.Resources;
 /// <c>crds/databaseclusters.redoubt.dev.yaml</c>; a test holds these types and that file together. The API server has
 /// filled in the defaults before the operator sees an object, so the initial values here only matter for objects built in code.
 /// </summary>
-public sealed class DatabaseCluster : IKubernetesObject<V1ObjectMeta>
+public sealed class DatabaseCluster : IKubernetesObject<V1ObjectMeta>, IJsonOnDeserialized
 {
     public const string Group = "redoubt.dev";
     public const string Version = "v1alpha1";
@@ -21,6 +21,9 @@ public sealed class DatabaseCluster : IKubernetesObject<V1ObjectMeta>
     [JsonPropertyName("metadata")] public V1ObjectMeta Metadata { get; set; } = new();
     [JsonPropertyName("spec")] public DatabaseClusterSpec Spec { get; set; } = new();
     [JsonPropertyName("status")] public DatabaseClusterStatus? Status { get; set; }
+
+    /// <summary>Gives every reader the cluster's number of copies, also when the manifest names none (docs/decisions/0295).</summary>
+    public void OnDeserialized() => Spec.Storage.KnownCopies ??= Status?.Copies;
 
     /// <summary>Whether it is a standby cluster: one that follows an archive, or is being created to.</summary>
     internal bool IsStandby() => Status?.IsStandby() ?? Spec.Bootstrap.Restore?.Follow == true;

@@ -48,6 +48,9 @@ public sealed class DatabaseClusterStatus
     /// <summary>Largest size that a volume of the cluster has been asked to have; <c>spec.storage.size</c> may go back to it.</summary>
     [JsonPropertyName("storageSize")] public string? StorageSize { get; set; }
 
+    /// <summary>The number of copies, from the time when it can no longer change.</summary>
+    [JsonPropertyName("copies")] public int? Copies { get; set; }
+
     /// <summary>Namespace and name of a StoragePool that has copies of the cluster.</summary>
     [JsonPropertyName("storagePool")] public string? StoragePool { get; set; }
 

@@ -6,8 +6,19 @@ namespace Redoubt.Control.Resources;
 /// <summary>The storage of a cluster: how many copies there are, how large they are, and where they run.</summary>
 public sealed class StorageSpec
 {
+    /// <summary>The number of copies that a cluster outside a small pool gets when its manifest names none.</summary>
+    public const int UsualCopies = 6;
+
+    /// <summary>The manifest's number of copies, or else <see cref="DatabaseClusterStatus.Copies"/>; null: neither has one.</summary>
+    [JsonPropertyName("copies")] public int? KnownCopies { get; set; }
+
     /// <summary>The number of copies: 6 (write quorum 4, read quorum 3), 3 (both quorums 2) or 1.</summary>
-    [JsonPropertyName("copies")] public int Copies { get; set; } = 6;
+    [JsonIgnore]
+    public int Copies
+    {
+        get => KnownCopies ?? UsualCopies;
+        set => KnownCopies = value;
+    }
 
     /// <summary>Protection groups over which pages are striped; every storage pod holds one segment of each.</summary>
     [JsonPropertyName("groups")] public int Groups { get; set; } = 1;

@@ -3,6 +3,7 @@ using Redoubt.Control.Pools;
 using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Pools;
+using Redoubt.Orchestration.Pools;
 
 namespace Redoubt.Local.Up;
 
@@ -35,6 +36,22 @@ internal static class DesiredPool
             _ => null,
         };
         return problem is null ? spec : throw CliException.Usage($"{problem}.");
+    }
+
+    /// <summary>Gives a new cluster the number of copies that fits its pool. An option or a manifest may override it.</summary>
+    public static ClusterSpec WithDefaultCopies(ClusterSpec spec, UpRequest request)
+    {
+        if (request.StoragePool is null or PoolPaths.None)
+        {
+            return spec;
+        }
+
+        // Copies are spread evenly over the zones, so the smallest zone decides.
+        var nodes = PoolPaths.Parse(request.StoragePool).Load().Nodes.Where(node => !node.IsDraining).ToLookup(node => node.Zone);
+        int usable = ClusterDefinition.Zones.Length * ClusterDefinition.Zones.Min(zone => nodes[zone].Count());
+        int? pageCopies = request.PageCopies ?? request.Manifest?.Number("spec.storage.pageCopies");
+        int? pageShards = request.PageShards ?? request.Manifest?.Number("spec.storage.pageShards");
+        return spec with { Copies = PoolDefaults.Copies(usable, pageCopies, pageShards) };
     }
 
     /// <summary>Throws unless an existing cluster fits where it shall be. Call it before anything is stored.</summary>

@@ -27,7 +27,8 @@ internal static class DesiredSpec
             throw CliException.Usage($"--replicas {replicas} is not possible", $"use 0 to {MostReplicas}.");
         }
 
-        var spec = existing ?? new ClusterSpec { Name = request.Name, Volume = Guid.NewGuid(), HasDefaultHistory = true };
+        var spec = existing
+            ?? DesiredPool.WithDefaultCopies(new() { Name = request.Name, Volume = Guid.NewGuid(), HasDefaultHistory = true }, request);
         spec = spec with
         {
             Copies = Immutable("--copies", request.Copies, "spec.storage.copies", spec.Copies),

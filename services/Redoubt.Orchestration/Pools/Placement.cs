@@ -47,6 +47,10 @@ internal sealed class Placement(IReadOnlyList<PoolMember> nodes, int overcommit)
     /// <summary>Whether a node can promise a volume a quota, beside those of its other tenants.</summary>
     public bool Fits(PoolMember node, string volume, long quota) => Fits(_loads.GetValueOrDefault(node.Name) ?? new(node), volume, quota);
 
+    /// <summary>Bytes that the nodes can still promise as quotas, all together. A full node promises nothing.</summary>
+    public decimal Unpromised() => _loads.Values.Where(load => load.Node.Status.DiskMessage.Length == 0)
+        .Sum(load => Math.Max(0, (overcommit * (decimal)load.Node.Status.TotalBytes) - load.PromisedBeside("")));
+
     /// <summary>Copies whose move to the node with the most room would even their zone out, the most useful first.</summary>
     public IEnumerable<TenantStatus> WorthMoving() => _loads.Values.OrderBy(load => load.Room).SelectMany(from =>
         from.Node.Status.Tenants.Where(tenant => In(from.Node.Zone).Any(to =>

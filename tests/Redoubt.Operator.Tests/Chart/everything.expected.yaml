@@ -290,7 +290,7 @@ data:
 ---
 # Source: redoubt/templates/rbac.yaml
 # Zones come from nodes; whether volumes can be made and grow, from storage classes; whether a disk can leave its node, from its
-# PersistentVolume. Helm never upgrades a definition: the operator does.
+# PersistentVolume. Selectors need the labels of namespaces. Helm never upgrades a definition: the operator does.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -453,6 +453,10 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
+  # Copies in a pool count in their namespace's quota of storage.
+  - apiGroups: [""]
+    resources: [resourcequotas]
+    verbs: [get, list, watch]
   # A copy in a pool keeps the host name of a storage pod.
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]

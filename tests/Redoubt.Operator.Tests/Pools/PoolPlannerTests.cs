@@ -152,6 +152,10 @@ public sealed class PoolPlannerTests
         Assert.Contains($"redoubt.dev/adopt-volume={volume}", seen.Cluster.Status!.Message, StringComparison.Ordinal);
 
         seen.Cluster.SetAnnotation("redoubt.dev/adopt-volume", volume);
+        seen.Cluster.Spec.Storage.KnownCopies = null;
+        Assert.Empty(Made());
+
+        seen.Cluster.Spec.Storage.Copies = 3;
         seen = seen with { Claims = [.. Made().Select(claim => PooledClaim.Of(claim.ToResource()))] };
         Assert.Equal(3, seen.Claims.Count);
         Assert.Equal(volume, ClusterPlanner.Plan(seen).Status!.VolumeId);

@@ -45,6 +45,7 @@ internal sealed class PoolWorld
     public List<PoolClaim> Claims { get; } = [];
     public List<PoolVolume> Volumes { get; } = [];
     public Dictionary<string, NodeStatus> Answers { get; } = [];
+    public NamespaceFacts Facts { get; set; } = new();
 
     public static string Node(int number) => PoolNames.Node("p", number);
 
@@ -60,8 +61,40 @@ internal sealed class PoolWorld
         Claims = Claims,
         Volumes = Volumes,
         Answers = Answers,
+        NamespaceFacts = Facts,
         Released = Claims.Where(claim => claim.DeletionTimestamp() is not null).Select(ObjectKey.Of).ToHashSet(),
     };
+
+    /// <summary>Plans three times, and carries the bindings, the orders and the statuses out.</summary>
+    public void Settle()
+    {
+        for (int round = 0; round < 3; round++)
+        {
+            var plan = Plan();
+            foreach (var binding in plan.Steps.OfType<PlanStep.Patch>().Where(step => step.Fields["spec"] is not null))
+            {
+                var claim = Claims.Single(claim => ObjectKey.Of(claim) == binding.Key);
+                var spec = binding.Fields["spec"]!;
+                claim.Spec = claim.Spec with { Node = (string?)spec["node"], Placement = (string?)spec["placement"] };
+            }
+
+            foreach (var order in plan.Orders.Where(order => order.Claim is not null))
+            {
+                var tenants = Answers[order.Node.Name].Tenants;
+                tenants.Remove(order.Node.Find(order.Id) ?? new());
+                tenants.Add(new TenantStatus
+                {
+                    Id = order.Id,
+                    Owner = ObjectKey.Of(order.Claim!).ToString(),
+                    Phase = TenantPhase.Open,
+                    QuotaBytes = (ulong)order.QuotaBytes,
+                });
+            }
+
+            plan.ClaimStatuses.ToList().ForEach(each => each.Key.Status = each.Value);
+            Pool.Status = plan.Status;
+        }
+    }
 
     /// <summary>An unbound claim.</summary>
     public PoolClaim Ask(string ns, string cluster, string volume, int copy, string size = "1Gi")

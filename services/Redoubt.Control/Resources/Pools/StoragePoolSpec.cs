@@ -11,6 +11,8 @@ internal sealed record StoragePoolSpec
     [JsonPropertyName("storageClassName")] public string? StorageClassName { get; init; }
     [JsonPropertyName("overcommit")] public int Overcommit { get; init; } = 1;
     [JsonPropertyName("namespaces")] public IList<string>? Namespaces { get; init; }
+    [JsonPropertyName("namespaceSelector")] public V1LabelSelector? NamespaceSelector { get; init; }
+    [JsonPropertyName("namespaceLimits")] public NamespaceLimitsSpec? NamespaceLimits { get; init; }
     [JsonPropertyName("endpoints")] public IList<string>? Endpoints { get; init; }
     [JsonPropertyName("drain")] public IList<string>? Drain { get; init; }
     [JsonPropertyName("discard")] public IList<string>? Discard { get; init; }

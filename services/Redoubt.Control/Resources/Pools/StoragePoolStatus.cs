@@ -14,6 +14,9 @@ internal sealed record StoragePoolStatus
     [JsonPropertyName("outdatedGateways")] public int? OutdatedGateways { get; init; }
 
     [JsonPropertyName("clusters")] public int? Clusters { get; init; }
+    [JsonPropertyName("free")] public string? Free { get; init; }
+    [JsonPropertyName("available")] public string? Available { get; init; }
+    [JsonPropertyName("namespaces")] public IList<NamespaceUse>? Namespaces { get; init; }
     [JsonPropertyName("zones")] public IList<string>? Zones { get; init; }
     [JsonPropertyName("image")] public string? Image { get; init; }
     [JsonPropertyName("nodes")] public IList<PoolNodeStatus>? Nodes { get; init; }
