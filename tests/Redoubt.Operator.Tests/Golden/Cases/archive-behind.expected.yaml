@@ -86,6 +86,7 @@ status:
   computeImage: redoubt-compute:1-pg17
   lastGoodComputeImage: redoubt-compute:1-pg17
   storageSize: 10Gi
+  copies: 3
   archive:
     lsn: 0/1E00000
     time: 2026-01-02T03:03:05Z

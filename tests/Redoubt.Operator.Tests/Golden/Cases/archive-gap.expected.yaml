@@ -80,6 +80,7 @@ status:
   computeImage: redoubt-compute:1-pg17
   lastGoodComputeImage: redoubt-compute:1-pg17
   storageSize: 10Gi
+  copies: 3
   archive:
     fromLsn: 0/1000000
     fromTime: 2026-01-02T00:34:05Z

@@ -86,6 +86,7 @@ status:
   computeImage: redoubt-compute:1-pg17
   lastGoodComputeImage: redoubt-compute:1-pg17
   storageSize: 10Gi
+  copies: 3
   archive:
     fromLsn: 0/1000000
     lsn: 0/1F00000

@@ -83,6 +83,7 @@ status:
   computeGeneration: 2
   computeImage: redoubt-compute:1-pg17
   storageSize: 10Gi
+  copies: 6
   postgresVersion: 17
   service: demo-rw
   replicas: 0

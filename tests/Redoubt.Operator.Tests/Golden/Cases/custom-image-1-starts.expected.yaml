@@ -825,6 +825,7 @@ status:
   computeImage: registry.example.com/postgres:17-vector
   agentImage: redoubt-compute:1-pg17
   storageSize: 10Gi
+  copies: 1
   postgresVersion: 17
   service: demo-rw
   replicas: 0

@@ -76,6 +76,7 @@ status:
   lastGoodAgentImage: redoubt-compute:1-pg17
   failedComputeImage: postgres:17-alpine
   storageSize: 10Gi
+  copies: 1
   postgresVersion: 17
   service: demo-rw
   replicas: 0

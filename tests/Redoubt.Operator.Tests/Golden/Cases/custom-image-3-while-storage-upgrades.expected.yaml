@@ -83,6 +83,7 @@ status:
   lastGoodComputeImage: postgres:17
   lastGoodAgentImage: redoubt-compute:1-pg17
   storageSize: 10Gi
+  copies: 3
   postgresVersion: 17
   service: demo-rw
   replicas: 0

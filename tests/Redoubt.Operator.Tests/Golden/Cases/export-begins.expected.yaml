@@ -80,6 +80,7 @@ status:
   computeGeneration: 2
   computeImage: redoubt-compute:1-pg17
   storageSize: 10Gi
+  copies: 1
   import:
     id: export//11111111-2222-3333-4444-555555555555
     direction: Export

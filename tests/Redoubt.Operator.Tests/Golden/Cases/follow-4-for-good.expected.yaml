@@ -66,6 +66,7 @@ status:
   computeImage: redoubt-compute:1-pg17
   lastGoodComputeImage: redoubt-compute:1-pg17
   storageSize: 10Gi
+  copies: 1
   restore:
     volumeId: 99999999-2222-3333-4444-555555555555
     lsn: 0/1000000

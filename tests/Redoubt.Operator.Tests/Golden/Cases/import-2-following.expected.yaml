@@ -81,6 +81,7 @@ status:
   computeImage: redoubt-compute:1-pg17
   lastGoodComputeImage: redoubt-compute:1-pg17
   storageSize: 10Gi
+  copies: 1
   import:
     id: import//11111111-2222-3333-4444-555555555555
     direction: Import

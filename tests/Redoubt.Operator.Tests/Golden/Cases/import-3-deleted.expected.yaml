@@ -58,6 +58,7 @@ status:
   computeGeneration: 1
   computeImage: redoubt-compute:1-pg17
   storageSize: 10Gi
+  copies: 1
   import:
     id: import//11111111-2222-3333-4444-555555555555
     direction: Import

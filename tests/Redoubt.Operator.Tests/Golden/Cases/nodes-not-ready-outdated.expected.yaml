@@ -63,6 +63,7 @@ status:
   computeImage: redoubt-compute:0
   lastGoodComputeImage: redoubt-compute:0
   storageSize: 10Gi
+  copies: 3
   postgresVersion: 17
   service: demo-rw
   replicas: 1

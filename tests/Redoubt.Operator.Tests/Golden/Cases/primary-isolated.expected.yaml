@@ -80,6 +80,7 @@ status:
   computeImage: redoubt-compute:1-pg17
   lastGoodComputeImage: redoubt-compute:1-pg17
   storageSize: 10Gi
+  copies: 3
   postgresVersion: 17
   service: demo-rw
   replicas: 0

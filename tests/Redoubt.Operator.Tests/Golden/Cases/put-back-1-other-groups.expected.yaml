@@ -78,6 +78,7 @@ status:
   computeImage: redoubt-compute:1-pg17
   lastGoodComputeImage: redoubt-compute:1-pg17
   storageSize: 10Gi
+  copies: 1
   archive:
     lagSeconds: 0
     age: none

@@ -79,6 +79,7 @@ status:
   computeGeneration: 4
   computeImage: redoubt-compute:1-pg17
   storageSize: 10Gi
+  copies: 3
   postgresVersion: 17
   service: demo-rw
   replicas: 1

@@ -66,6 +66,7 @@ status:
       type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   storageSize: 10Gi
+  copies: 1
   restore:
     volumeId: 99999999-2222-3333-4444-555555555555
     lsn: 0/2000000

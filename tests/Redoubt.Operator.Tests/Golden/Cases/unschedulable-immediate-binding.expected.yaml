@@ -68,6 +68,7 @@ status:
       type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   storageSize: 10Gi
+  copies: 3
   service: demo-rw
   replicas: 0
   selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica
