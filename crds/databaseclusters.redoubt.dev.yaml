@@ -2001,6 +2001,40 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^(off|([1-9][0-9]?|1[0-5][0-9]|16[0-8])h|[1-7]d)$')
                           message: spec.monitoring.loadHistory is not a whole number of hours or days from 1h to 7d; write for example 24h, 7d or "off"
+                maintenance:
+                  description: When outdated pods may be replaced for an upgrade or a changed spec. Repairs, failovers and drains never wait. By default, at any time.
+                  type: object
+                  properties:
+                    window:
+                      description: The maintenance window. Outside it, a rolling update waits.
+                      type: object
+                      required: [schedule, duration]
+                      properties:
+                        schedule:
+                          description: When the window opens, as a cron expression with five fields, or one of @daily, @weekly and @monthly.
+                          type: string
+                          maxLength: 100
+                          x-kubernetes-validations:
+                            - rule: self.matches('^(@[a-z]+|[^ ]+( +[^ ]+){4})$')
+                              message: spec.maintenance.window.schedule is not a cron expression of five fields; write for example "0 3 * * SUN" for every Sunday at three
+                        duration:
+                          description: How long the window stays open, such as 2h.
+                          type: string
+                          maxLength: 16
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[1-9][0-9]{0,3}(m|min|h|d)$')
+                              message: spec.maintenance.window.duration is not a whole number of minutes, hours or days; write for example 90min or 2h
+                        timeZone:
+                          description: IANA time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
+                          type: string
+                          maxLength: 64
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[A-Za-z][-+A-Za-z0-9_]*(/[-+A-Za-z0-9_]+)*$')
+                              message: spec.maintenance.window.timeZone is not the name of a time zone; write for example Europe/Berlin or UTC
+                    approval:
+                      description: With Required, each rolling update waits until the annotation redoubt.dev/approve has its status.rollout.id. Defaults to Automatic.
+                      type: string
+                      enum: [Required, Automatic]
                 paused:
                   description: Suspends reconciliation, including failover and repair. The status is still updated.
                   type: boolean
@@ -2093,6 +2127,23 @@ spec:
                 failedComputeImage:
                   description: Image from the spec that could not be pulled or lacks the PostgreSQL version. The cluster keeps using lastGoodComputeImage.
                   type: string
+                storageImage:
+                  description: Image that new storage, gateway and stream pods get. It stays the old one while a rolling update waits.
+                  type: string
+                rollout:
+                  description: The rolling update that waits or is under way.
+                  type: object
+                  properties:
+                    id: {description: "The value for the annotations redoubt.dev/approve and redoubt.dev/approve-now. A further change gets another.", type: string}
+                    phase: {description: Pending or Rolling., type: string}
+                    reason: {description: "Why it waits, or does not advance.", type: string}
+                    message: {description: "The state as a sentence, with the command that ends the wait.", type: string}
+                    changes: {description: "The new images, and the parameters that need a restart.", type: array, items: {type: string}}
+                    pods: {description: The pods that are yet to be replaced., type: array, items: {type: string}}
+                    since: {description: "When it began to wait or, while it rolls, when it last advanced.", type: string, format: date-time}
+                    notBefore: {description: When the maintenance window opens next., type: string, format: date-time}
+                    operatorUpgrade: {description: "True if the operator has caused it, so that it takes turns with other clusters and pools.", type: boolean}
+                    target: {description: A hash of the wanted pods and parameters., type: string}
                 lastRestart:
                   description: PostgreSQL's termination message from its last restart inside its pod.
                   type: string

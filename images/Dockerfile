@@ -39,7 +39,7 @@ FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS runtime
 
 FROM docker.io/library/debian:bookworm-slim
 # libssl3: the operator speaks TLS with the API server. libstdc++6: RocksDB and the .NET runtime.
-RUN apt-get update && apt-get install -y --no-install-recommends libssl3 libstdc++6 ca-certificates \
+RUN apt-get update && apt-get install -y --no-install-recommends libssl3 libstdc++6 ca-certificates tzdata \
  && rm -rf /var/lib/apt/lists/* \
  && useradd --uid 10001 --user-group --home-dir /var/lib/redoubt --shell /usr/sbin/nologin redoubt
 COPY --from=runtime /usr/share/dotnet /usr/share/dotnet

@@ -90,6 +90,7 @@ programs=$("$top/services/build.sh" "$kind" "$home")
 root=$work/redoubt/rootfs
 base "$root"
 runtime "$root"
+cp -a /usr/share/zoneinfo "$root/usr/share/" # for the time zones of maintenance windows
 cp -a "$programs/Redoubt.Gateway" "$root/redoubt"
 cp -a "$programs/Redoubt.Storage/." "$root/redoubt/"
 cp -a "$programs/Redoubt.Stream" "$root/redoubt/stream"

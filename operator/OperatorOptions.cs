@@ -35,6 +35,9 @@ public sealed record OperatorOptions
     /// <summary><c>REDOUBT_RUN_AS_USER</c>: user and group id of the clusters' pods; null (<c>none</c>) leaves the choice to the Kubernetes cluster.</summary>
     public long? RunAsUser { get; init; } = 10001;
 
+    /// <summary><c>REDOUBT_MAX_CONCURRENT_ROLLOUTS</c>: how many clusters and pools an operator upgrade rolls at once; 0: all.</summary>
+    public int MaxConcurrentRollouts { get; init; } = 1;
+
     /// <summary><c>POD_NAME</c>: who this process is in the leader election.</summary>
     public string Identity { get; init; } = Environment.MachineName;
 
@@ -88,6 +91,7 @@ public sealed record OperatorOptions
             RunAsUser = user == "none" ? null : long.Parse(user, System.Globalization.CultureInfo.InvariantCulture),
             Identity = settings.Optional("POD_NAME") ?? $"{Environment.MachineName}-{Environment.ProcessId}",
             LeaderElection = elect,
+            MaxConcurrentRollouts = settings.Number("REDOUBT_MAX_CONCURRENT_ROLLOUTS", 0, 10_000, fallback: 1),
             ClusterDomain = DomainIn(File.Exists("/etc/resolv.conf") ? File.ReadAllText("/etc/resolv.conf") : ""),
             OtlpEndpoint = settings.Optional("OTEL_EXPORTER_OTLP_ENDPOINT"),
             OtlpProtocol = settings.Optional("OTEL_EXPORTER_OTLP_PROTOCOL"),

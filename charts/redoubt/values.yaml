@@ -34,6 +34,9 @@ excludeNamespaces: []
 # Manage only clusters that match this label selector, such as shard=a. Empty means all clusters.
 clusterSelector: ""
 
+# How many clusters and pools an upgrade of the operator restarts at once. 0 means all.
+maxConcurrentRollouts: 1
+
 # User and group ID of the operator and of the clusters' pods. null lets the platform assign them, as OpenShift does.
 runAsUser: 10001
 

@@ -68,7 +68,7 @@ internal static class ArchiveDrainPlan
     }
 
     /// <summary>The copies whose pods predate the present archive settings, so that their reports are not about that archive.</summary>
-    private static IEnumerable<CopyState> Outdated(PlanDraft draft) => draft.Copies
+    public static IEnumerable<CopyState> Outdated(PlanDraft draft) => draft.Copies
         .Where(copy => copy.Pod is { } pod && DefaultHistory.PodOf(draft, copy) is var wanted
             && !PlanDraft.IsCurrent(pod, wanted) && KeptClaims.ArchiveOf(pod) != KeptClaims.ArchiveOf(wanted));
 

@@ -5,6 +5,7 @@ using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Gateways;
 using Redoubt.Operator.Planning.Origins;
 using Redoubt.Operator.Planning.Retention;
+using Redoubt.Operator.Planning.Rollouts;
 using Redoubt.Operator.Planning.Sleep;
 using Redoubt.Operator.Planning.Streams;
 using Redoubt.Operator.Planning.Upgrades;
@@ -19,12 +20,12 @@ namespace Redoubt.Operator.Planning;
 public static class ClusterPlanner
 {
     public static ClusterPlan Plan(ClusterSnapshot snapshot) =>
-        ClusterAdoption.Plan(snapshot) ?? HistoryPodPlan.AddTo(PlanCluster(snapshot), snapshot);
+        ClusterAdoption.Plan(snapshot) ?? HistoryPodPlan.AddTo(
+            ClusterRollout.Plan(VolumeView.Of(OriginPlan.WithoutStaleStatus(snapshot)), PlanCluster), snapshot);
 
-    private static ClusterPlan PlanCluster(ClusterSnapshot snapshot)
+    private static ClusterPlan PlanCluster(PlanDraft draft)
     {
-        snapshot = VolumeView.Of(OriginPlan.WithoutStaleStatus(snapshot));
-        var draft = new PlanDraft(snapshot);
+        var snapshot = draft.Snapshot;
         if (snapshot.Cluster.Metadata.DeletionTimestamp is not null)
         {
             return DeletionPlan.Plan(RetainedVolumesPlan.SpareRefused(draft));
@@ -99,6 +100,7 @@ public static class ClusterPlanner
         PodMetadataPlan.Plan(draft);
         draft.Steps.AddRange(ZoneFile.Fill(snapshot.Pods, snapshot.Nodes, draft.Spec));
         RetentionPlan.Plan(draft);
+        draft.Problems.AddRange(MaintenanceWindow.Of(draft.Spec.Maintenance, snapshot.Now).Problems);
         NodeOpinionPlan.Check(draft);
         PlacementPlan.Check(draft);
         SlowCopyPlan.Check(draft);

@@ -117,6 +117,12 @@ public sealed record ClusterSnapshot
     /// <summary>Storage pods of any cluster that answer, but late, by name of their node: witnesses of a node that starves.</summary>
     public IReadOnlyDictionary<string, int> SlowStorage { get; init; } = new Dictionary<string, int>();
 
+    /// <summary>Whether an operator upgrade may begin to roll the cluster.</summary>
+    internal Rollouts.RolloutTurn Turn { get; init; }
+
+    /// <summary>Filled in by <see cref="Rollouts.ClusterRollout"/>; null: no rollout is held back.</summary>
+    internal Rollouts.RolloutHold? Hold { get; init; }
+
     /// <summary>What the API server refused when it was last asked.</summary>
     public IReadOnlyList<Refusal> Refusals { get; init; } = [];
 

@@ -41,6 +41,7 @@ internal static class ComputePlan
 
         draft.NextCompute = Build(draft, draft.ComputeGeneration + 1, images);
         new CpuResizePlan(draft, images, draft.NextCompute).Plan();
+        Rollouts.ClusterSurvey.NoteComputes(draft, images);
         if (draft.ComputePods.LastOrDefault(p => p.IsLiving()) is { } current)
         {
             if (ReasonToReplace(draft, current, draft.NextCompute) is { } reason && Replace(draft, current, images, reason))
@@ -56,12 +57,20 @@ internal static class ComputePlan
 
             HandoverPlan.Remind(draft, current);
             Keep(draft, current);
+            if (PlanDraft.IsCurrent(current, draft.NextCompute))
+            {
+                // A webhook may have renamed the pod's images, which would then look like a pending change.
+                draft.ChosenComputeImages = images;
+            }
+
             ImageFallback.Remember(draft, current);
             return;
         }
 
         if (ReleasePlan.IsReleased(draft))
         {
+            // There is no pod to replace, so the rollout ends here, and the primary wakes with these images.
+            draft.ChosenComputeImages = images;
             if (ReleasePlan.ReasonToWake(draft) is { } why)
             {
                 Start(draft, images, 0, $"the primary wakes: {why}", 0, new PlannedEvent(false, "Woken", $"The primary wakes, because {why}"));
@@ -303,11 +312,11 @@ internal static class ComputePlan
         }
 
         draft.ComputeMayRoll = true;
-        if (!draft.IsCurrentCompute(pod, wanted))
+        if (!draft.IsCurrentCompute(pod, wanted) && (draft.IsDown(pod) || !draft.Rollout.IsClosed))
         {
             // While storage is being upgraded `wanted` has the old image; compute follows when storage is through.
             bool awaitsStandIn = StandInPlan.IsAwaited(draft, pod, wanted);
-            draft.ComputeMayRoll = draft.IsDown(pod) || (draft.StorageIsCurrent && draft.WouldBeTaken(wanted, pod) && !awaitsStandIn);
+            draft.ComputeMayRoll = draft.IsDown(pod) || (draft.CopiesAreCurrent && draft.WouldBeTaken(wanted, pod) && !awaitsStandIn);
             if (draft.ComputeMayRoll)
             {
                 return !draft.IsDown(pod) && (ReplicaPlan.GoFirst(draft) || !MayMakeWay(draft, pod)) ? null : ("ComputeUpgrading", "the pod spec has changed (image, resources or placement)", false);
@@ -315,7 +324,7 @@ internal static class ComputePlan
 
             draft.Activities.Add(draft switch
             {
-                { StorageIsCurrent: false } => "Waiting for storage before the compute pod is replaced",
+                { CopiesAreCurrent: false } => "Waiting for storage before the compute pod is replaced",
                 { StandIns: > 0 } => "Waiting until a replica with the changed spec has a node and is ready",
                 _ => "Waiting until the API server accepts a dry run of the new compute pod",
             });
@@ -331,8 +340,7 @@ internal static class ComputePlan
             return ("Switchover", $"a switchover to {asked.Metadata.Name} was requested", false);
         }
 
-        var report = draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name);
-        draft.RestartFor = report is { IsReachable: true, Compute: { State: ProcessStates.Ready or ProcessStates.Sleeping } compute } ? ParametersPlan.NeedsRestart(draft, pod, compute) : null;
+        draft.RestartFor = draft.Rollout.IsClosed ? null : ParametersPlan.PrimaryRestart(draft, pod);
         return draft.RestartFor is { } pending && !ReplicaPlan.GoFirst(draft) && MayMakeWay(draft, pod)
             && (ReplicaPlan.Successor(draft) is not null || draft.WouldBeTaken(wanted, pod))
             ? ("ParametersNeedRestart", $"a restart is required to change {string.Join(", ", pending)}", false)

@@ -21,7 +21,7 @@ internal static class ImageFallback
         if (draft.FailedComputeImage is null || draft.LastGoodComputeImages is not { } good || good == wanted)
         {
             // While storage is being upgraded a successor has the old image; compute follows when storage is through.
-            return draft.StorageIsCurrent ? wanted : draft.OldComputeImages ?? wanted;
+            return draft.StorageIsCurrent && draft.Snapshot.Hold is null ? wanted : draft.OldComputeImages ?? wanted;
         }
 
         if (!draft.Problems.Any(p => p.Reason == "ImagePullFailed"))

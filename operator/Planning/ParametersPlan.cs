@@ -45,6 +45,10 @@ internal static class ParametersPlan
         && pod.Metadata.Annotation(Names.StartConfigAnnotation) != draft.ConfigHash && !StreamHostPlan.IsOnlyLeftOver(draft, pod, pending)
             ? pending : null;
 
+    /// <summary>The same for the primary, once it serves or sleeps.</summary>
+    public static IReadOnlyList<string>? PrimaryRestart(PlanDraft draft, V1Pod pod) => draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name)
+        is { IsReachable: true, Compute: { State: ProcessStates.Ready or ProcessStates.Sleeping } compute } ? NeedsRestart(draft, pod, compute) : null;
+
     /// <summary>Parameters that are not in force for good, ours and PostgreSQL's; null when nobody has judged them yet.</summary>
     public static IReadOnlyList<RejectedParameter>? Rejected(PlanDraft draft, PodReport? report)
     {

@@ -86,6 +86,7 @@ public static class Phases
         ["VolumeResizesUsedUp"] = "size",
         [KeptClaims.NotArchived] = "archive",
         ["WebhookRefused"] = "webhook",
+        [Control.Resources.RolloutReasons.WindowInvalid] = "window",
     };
 
     private const string Unknown = "see describe";

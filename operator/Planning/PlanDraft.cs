@@ -120,6 +120,8 @@ public sealed class PlanDraft
 
     internal GatewaySharing Sharing => field ??= new(this);
 
+    internal Rollouts.RolloutGate Rollout => field ??= new(Snapshot.Hold);
+
     internal MovePlan Moves => field ??= new(this);
 
     /// <summary>This is the view of a volume that the cluster has left.</summary>
@@ -150,7 +152,7 @@ public sealed class PlanDraft
     /// <summary>All pods of its own gateways.</summary>
     public IReadOnlyList<V1Pod> Gateways { get; }
 
-    public string StorageImage => Spec.Images.Storage ?? Snapshot.Options.StorageImage;
+    public string StorageImage => Snapshot.Hold?.StorageImage ?? Spec.Images.Storage ?? Snapshot.Options.StorageImage;
 
     /// <summary>What the compute pod shall be made from in the end.</summary>
     public ComputeImages ComputeImages => ComputeImages.Wanted(Spec, Snapshot.Options);
@@ -273,6 +275,12 @@ public sealed class PlanDraft
 
     /// <summary>Filled in by <see cref="StoragePlan"/>: whether every storage pod is what the spec asks for.</summary>
     public bool StorageIsCurrent { get; set; }
+
+    /// <summary>The same, whichever release the cluster's pool runs.</summary>
+    public bool CopiesAreCurrent { get; set; }
+
+    /// <summary>Filled in by <see cref="StorageRollPlan"/>: <see cref="StorageImage"/>; null where that has not run.</summary>
+    public string? PlannedStorageImage { get; set; }
 
     /// <summary>Filled in by <see cref="StoragePlan"/>; null where that has not run, and without <c>spec.storage.autoGrow</c>.</summary>
     internal Resizing.VolumeGrowthPlan? Growth { get; set; }

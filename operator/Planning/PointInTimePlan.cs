@@ -144,7 +144,8 @@ internal static class PointInTimePlan
             ArchitecturePlan.Misplaced,
         _ when pod.IsTerminal() => draft.Waits(pod.CreationTimestamp() + ReplaceAfter - draft.Snapshot.Now) ? null : "it has terminated",
         _ when draft.WaitsForLostNode(pod) || (draft.NodeTrouble(pod) is not null && draft.IsAway(pod)) => draft.NodeTrouble(pod),
-        _ when !PlanDraft.IsCurrent(pod, wanted) && (HasNoPoint(draft, pod) || (entry.Snapshot is not null && draft.ComputeMayRoll)) =>
+        _ when PlanDraft.IsCurrent(pod, wanted) => null,
+        _ when HasNoPoint(draft, pod) || (entry.Snapshot is not null && draft.ComputeMayRoll && !draft.Rollout.Holds([pod])) =>
             "the pod spec has changed",
         _ => null,
     };

@@ -182,10 +182,11 @@ internal static class ReplicaPlan
     private static bool IsOutdated(PlanDraft draft, V1Pod pod) =>
         (draft.ComputeMayRoll && draft.NextCompute is { } next && !draft.IsCurrentCompute(pod, next))
         || (draft.RestartFor is not null && pod.Metadata.Annotation(Names.StartConfigAnnotation) != draft.ConfigHash)
+        || OwnRestart(draft, pod) is not null;
 
-        // A wake applies the primary's pending parameters, so its report may never show them. Nor does one that has kept a stream's wal_level.
-        || ((draft.Spec.GatewayInForce() is not null || draft.Snapshot.Streams.Count > 0)
-            && Report(draft, pod) is { IsReachable: true, Compute: { } own } && ParametersPlan.NeedsRestart(draft, pod, own) is not null);
+    /// <summary>A wake applies the primary's pending parameters, so its report may never show them. Nor does one that has kept a stream's wal_level.</summary>
+    public static IReadOnlyList<string>? OwnRestart(PlanDraft draft, V1Pod pod) => (draft.Spec.GatewayInForce() is not null || draft.Snapshot.Streams.Count > 0)
+        && Report(draft, pod) is { IsReachable: true, Compute: { } own } ? ParametersPlan.NeedsRestart(draft, pod, own) : null;
 
     private static bool IsAsked(PlanDraft draft, V1Pod pod) => draft.Cluster.Metadata.Annotation(Names.PrimaryAnnotation) == pod.Metadata.Name;
 
@@ -217,7 +218,7 @@ internal static class ReplicaPlan
     {
         var outdated = living.Where(p => IsOutdated(draft, p)).ToList();
         var next = outdated.Where(draft.IsDown).ToList();
-        if (next.Count == 0 && outdated.Count > 0 && living.Count == Wanted(draft) && living.All(p => p.IsReady()) && !IsPrimarySilent(draft))
+        if (!draft.Rollout.IsClosed && next.Count == 0 && outdated.Count > 0 && living.Count == Wanted(draft) && living.All(p => p.IsReady()) && !IsPrimarySilent(draft))
         {
             next.Add(outdated[0]);
         }

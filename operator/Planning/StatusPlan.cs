@@ -145,6 +145,7 @@ internal static class StatusPlan
             LastGoodComputeImage = draft.LastGoodComputeImages?.Postgres,
             LastGoodAgentImage = draft.LastGoodComputeImages?.Agent,
             FailedComputeImage = draft.FailedComputeImage,
+            StorageImage = draft.PlannedStorageImage ?? draft.OldStatus.StorageImage,
             LastRestart = restart,
             StorageSize = LargestSize(draft),
             StoragePool = draft.Snapshot.Claims.OfType<PooledClaim>().FirstOrDefault()?.Pool.ToString(),

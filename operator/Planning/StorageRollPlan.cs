@@ -16,7 +16,15 @@ internal static class StorageRollPlan
     {
         var outdated = draft.Copies
             .Where(c => c.Pod is not null && !c.Pod.IsTerminal() && !PlanDraft.IsCurrent(c.Pod, wanted[c.Index])).ToList();
-        draft.StorageIsCurrent = outdated.Count == 0 && draft.Copies.All(c => c.IsComplete(draft.Groups)) && draft.Tenancy.AreNodesCurrent;
+        draft.CopiesAreCurrent = outdated.Count == 0 && draft.Copies.All(c => c.IsComplete(draft.Groups));
+        draft.StorageIsCurrent = draft.CopiesAreCurrent && draft.Tenancy.AreNodesCurrent;
+        draft.PlannedStorageImage = draft.StorageImage;
+        Rollouts.ClusterSurvey.NoteStorageImage(draft, outdated.Count > 0);
+        if (draft.Rollout.HoldsStorage(outdated.ConvertAll(c => c.Pod!)))
+        {
+            outdated.RemoveAll(c => !draft.IsDown(c.Pod!));
+        }
+
         if (outdated.Count == 0)
         {
             return;

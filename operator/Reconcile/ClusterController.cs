@@ -49,10 +49,12 @@ public sealed class ClusterController(
         var storage = branchStorage ?? new ClusterStorage(caches);
         var upgrades = new UpgradeCalls(storage, time, stop.Token);
         var dns = new DnsCheck(api, lookUp, time, stop.Token);
+        var rollouts = new Rollouts.RolloutQueue(options, caches, time);
         var reconciler = new ClusterReconciler(
             options, caches, new PlanExecutor(api, caches, expectations, refusals, orders, time, log), refusals, new StatusWriter(api, time),
-            events, monitor, gateways, upgrades, expectations, new RecordKeeper(api, expectations, time, log), dns, metrics, time, log);
+            events, monitor, gateways, upgrades, expectations, new RecordKeeper(api, expectations, time, log), dns, rollouts, metrics, time, log);
         caches.OnChange(queue.Add);
+        rollouts.OnFreeTurn(queue.Add);
         monitor.Changed += queue.Add;
         gateways.Changed += queue.Add;
         upgrades.Changed += queue.Add;
@@ -70,7 +72,7 @@ public sealed class ClusterController(
             tasks.Add(BranchController.RunAsync(services, storage, stop.Token));
             tasks.Add(new StreamController(services, orders).RunAsync(stop.Token));
             var pools = new PoolObserver(options, api, caches, monitor, time);
-            tasks.Add(new PoolController(api, caches, pools, orders, events, metrics.Pools, time, log).RunAsync(stop.Token));
+            tasks.Add(new PoolController(api, caches, pools, rollouts, orders, events, metrics.Pools, time, log).RunAsync(stop.Token));
             tasks.Add(monitor.RunAsync(stop.Token));
             tasks.Add(events.RunAsync(stop.Token));
             var snapshots = snapshotStorage ?? new ClusterStorage(caches);

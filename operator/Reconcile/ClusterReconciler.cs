@@ -23,7 +23,7 @@ namespace Redoubt.Operator.Reconcile;
 public sealed class ClusterReconciler(
     OperatorOptions options, ObjectCaches caches, PlanExecutor executor, Refusals refusals, StatusWriter statusWriter, EventRecorder events,
     DataPlaneMonitor monitor, GatewayWatcher gateways, UpgradeCalls upgrades, Expectations expectations, RecordKeeper records,
-    DnsCheck dns, OperatorMetrics metrics, TimeProvider time, ILogger log)
+    DnsCheck dns, Rollouts.RolloutQueue rollouts, OperatorMetrics metrics, TimeProvider time, ILogger log)
 {
     public static readonly ActivitySource Tracing = new("Redoubt.Operator");
 
@@ -129,6 +129,7 @@ public sealed class ClusterReconciler(
             Gateways = gateways.Answers(key),
             SlowStorage = monitor.SlowStorage(),
             AcceptedPods = executor.AcceptedPods,
+            Turn = rollouts.Ask(cluster.Metadata, cluster.Status?.Rollout),
             Refusals = refusals.Of(key),
             LostPasswords = caches.LostPasswords(key),
         };

@@ -19,7 +19,7 @@ public sealed class StatusWriter(KubeApi api, TimeProvider time)
     /// <summary>
     /// No cluster waits for a definition with these fields. Without the first no version can change, and the pods report the others.
     /// </summary>
-    private static readonly string[] Dispensable = ["postgresVersion", "architecture", "survives"];
+    private static readonly string[] Dispensable = ["postgresVersion", "architecture", "survives", "storageImage"];
 
     /// <summary>A status that was refused is not written again before.</summary>
     private static readonly TimeSpan RefusedPause = TimeSpan.FromMinutes(2);

@@ -63,6 +63,11 @@ spec:
               value: {{ include "redoubt.name" . }}
             - name: REDOUBT_RUN_AS_USER
               value: {{ with .Values.runAsUser }}{{ . | int64 | quote }}{{ else }}"none"{{ end }}
+            {{- /* helm upgrade --reuse-values from an earlier chart lacks the value, and the operator then uses its default. */}}
+            {{- if hasKey .Values "maxConcurrentRollouts" }}
+            - name: REDOUBT_MAX_CONCURRENT_ROLLOUTS
+              value: {{ .Values.maxConcurrentRollouts | int64 | quote }}
+            {{- end }}
             {{- with .Values.excludeNamespaces }}
             - name: REDOUBT_EXCLUDE_NAMESPACES
               value: {{ join "," . | toYaml }}

@@ -4,6 +4,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Failover;
+using Redoubt.Operator.Planning.Rollouts;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Branches;
 
@@ -216,7 +217,7 @@ internal static class BranchPodPlan
         Report(draft, pod) switch
         {
             { IsReachable: true } when BranchUpgradePlan.IsPending(draft) => null,
-            _ when !PlanDraft.IsCurrent(pod, wanted) => "its image, resources or placement have changed",
+            _ when !PlanDraft.IsCurrent(pod, wanted) && !AwaitsRollout(draft, pod) => "its image, resources or placement have changed",
             { UnreachableSince: { } since } report when draft.View.IsWanted
                 && !draft.Waits(since + SilenceTimeout(pod, report) - draft.View.Now) => "it does not answer, and a client waits",
             null when draft.View.IsWanted && WaitsForSilentNode(draft, pod) => "its node does not answer, and a client waits",
@@ -225,6 +226,10 @@ internal static class BranchPodPlan
                 "a changed parameter needs a restart",
             _ => null,
         };
+
+    /// <summary>Whether an outdated pod that serves stays until its cluster is updated. An edit of the branch does not wait.</summary>
+    private static bool AwaitsRollout(BranchDraft draft, V1Pod pod) => DependentPods.AwaitCluster(draft.Cluster, draft.View.Options)
+        && draft.Old.ObservedGeneration == draft.Branch.Generation() && pod.IsReady();
 
     /// <summary>A pod that has served gets the length of its lease, because on a node that is cut off it answers reads that long.</summary>
     private static TimeSpan SilenceTimeout(V1Pod pod, PodReport report) =>

@@ -4,6 +4,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Control.Upgrades;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Rollouts;
 
 namespace Redoubt.Operator.Planning.Branches;
 
@@ -66,7 +67,7 @@ internal static class BranchUpgradePlan
     public static ComputeImages Images(BranchDraft draft, ComputeImages cluster) => draft.Status switch
     {
         { PostgresImage: { } image } => new ComputeImages(image, cluster.Agent ?? cluster.Postgres),
-        { PostgresVersion: { } version } => new ComputeImages(draft.View.Options.ComputeImages[version]),
+        { PostgresVersion: { } version } => new ComputeImages(DependentPods.ComputeImage(draft.Cluster, draft.View.Options, cluster, version)),
         _ => cluster,
     };
 

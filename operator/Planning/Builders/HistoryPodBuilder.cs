@@ -61,6 +61,12 @@ public static class HistoryPodBuilder
 
         var compute = spec.Containers[0];
         List<V1EnvVar> own = [.. PodParts.Env(OwnVariables(cluster))];
+        if (knowsAuthority)
+        {
+            // A cluster whose rollout waits has the image of release 0.4.0 for days, which verifies the primary only with this variable.
+            own.Add(PodParts.Env("REDOUBT_HISTORY_LIVE_CA_FILE", $"{LiveFolder}/{TlsIdentity.AuthoritiesFile}"));
+        }
+
         spec.Containers =
         [
             compute with

@@ -40,6 +40,7 @@ public static class ScratchClusterBuilder
         spec.Storage.Copies = 1;
         spec.Replicas = 0;
         spec.Paused = false;
+        spec.Maintenance = null;
         spec.DeletionPolicy = "Delete";
         spec.Storage.StartAt(source.Status.StorageSize);
 

@@ -200,6 +200,7 @@ internal static class GatewayPlan
         IsLost = pod => draft.NodeTrouble(pod) is not null,
         IsAway = pod => draft.IsAwayWithItsNode(pod) || draft.Drains.IsLeaving(pod),
         WouldBeTaken = draft.WouldBeTaken,
+        Gate = draft.Rollout,
         Create = (pod, why, told) =>
         {
             SuccessorParts.AvoidSilentNodes(draft, pod);

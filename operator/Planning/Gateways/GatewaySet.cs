@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Failover;
+using Redoubt.Operator.Planning.Rollouts;
 using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning.Gateways;
@@ -22,6 +23,9 @@ internal sealed class GatewaySet(IReadOnlyList<V1Pod> pods, int instances)
 
     /// <summary>Whether the first pod could run in place of the second.</summary>
     public required Func<V1Pod, V1Pod, bool> WouldBeTaken { get; init; }
+
+    /// <summary>Holds back the replacement for new resources or settings, but not one on request.</summary>
+    public required RolloutGate Gate { get; init; }
 
     public required Action<V1Pod, string, PlannedEvent> Create { get; init; }
 
@@ -46,8 +50,9 @@ internal sealed class GatewaySet(IReadOnlyList<V1Pod> pods, int instances)
         }
 
         counted.RemoveAll(p => !living.Contains(p));
-        if (counted.Count == instances && counted.TrueForAll(p => p.IsReady()) && counted.Find(p => IsDue(p, wanted)) is { } due
-            && WouldBeTaken(wanted, due))
+        bool isHeld = Gate.Holds(counted.FindAll(p => Lacks(p, wanted, GatewayBuilder.RequiredAnnotation)));
+        var due = counted.Find(p => isHeld ? Lacks(p, wanted, GatewayStatus.RestartAnnotation) : IsDue(p, wanted));
+        if (counted.Count == instances && counted.TrueForAll(p => p.IsReady()) && due is not null && WouldBeTaken(wanted, due))
         {
             Stop(living, due, "a restart was requested, or its resources, settings or certificate have changed");
         }
@@ -67,10 +72,12 @@ internal sealed class GatewaySet(IReadOnlyList<V1Pod> pods, int instances)
 
     private static bool IsOutdated(V1Pod pod, V1Pod wanted) => !PlanDraft.IsCurrent(pod, wanted) || IsDue(pod, wanted);
 
-    /// <summary>Removing the request's annotation restarts nothing.</summary>
     private static bool IsDue(V1Pod pod, V1Pod wanted) =>
-        ((string[])[GatewayBuilder.RequiredAnnotation, GatewayStatus.RestartAnnotation])
-            .Any(name => wanted.Metadata.Annotation(name) is { } value && pod.Metadata.Annotation(name) != value);
+        Lacks(pod, wanted, GatewayBuilder.RequiredAnnotation) || Lacks(pod, wanted, GatewayStatus.RestartAnnotation);
+
+    /// <summary>Removing the request's annotation restarts nothing.</summary>
+    private static bool Lacks(V1Pod pod, V1Pod wanted, string annotation) =>
+        wanted.Metadata.Annotation(annotation) is { } value && pod.Metadata.Annotation(annotation) != value;
 
     /// <summary>Deletes the pods that serve nobody and never will.</summary>
     private void RemoveFailed(List<V1Pod> living, V1Pod wanted)

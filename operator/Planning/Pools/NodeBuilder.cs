@@ -11,7 +11,8 @@ using Redoubt.Protocol.Tls;
 namespace Redoubt.Operator.Planning.Pools;
 
 /// <summary>Builds the objects of a pool. None has the pool as its owner, so no cascading deletion bypasses its finalizer.</summary>
-internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
+/// <param name="heldImage">The image that new pods get while a rollout waits; null: the wanted one.</param>
+internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options, string? heldImage = null)
 {
     /// <summary>The annotation with a pod's image as the operator set it, before any webhook rewrote it.</summary>
     public const string ImageAnnotation = "redoubt.dev/image";
@@ -20,7 +21,7 @@ internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
 
     private const string KeyFolder = "/etc/redoubt/pool", SizeAnnotation = "redoubt.dev/spec-size";
 
-    public string Image => pool.Spec.Image ?? options.StorageImage;
+    public string Image => heldImage ?? pool.Spec.Image ?? options.StorageImage;
 
     private string Shared => PoolNames.Shared(pool.Name());
 

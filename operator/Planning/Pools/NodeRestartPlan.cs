@@ -47,6 +47,13 @@ internal sealed class NodeRestartPlan(PoolDraft draft, string poolId)
 
         // Kubernetes marks every pod of an unreachable machine as not ready, although such a node may still serve.
         bool isInDoubt = draft.View.Machines.Any(machine => machine.Name() == node.Pod?.Spec.NodeName && !machine.IsReady());
+
+        // A node that is down is replaced even while the rollout waits, because the restart may repair it.
+        if (isOutdated && draft.Rollout.HoldsStorage([node.Pod!]) && (node.IsUp || isInDoubt))
+        {
+            isOutdated = false;
+        }
+
         return new(node.Name, isOutdated, isOutdated ? node.IsUp || isInDoubt : HasSettled(node));
     }
 

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Rollouts;
 using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Pools;
@@ -16,7 +17,8 @@ internal sealed class PoolDraft
 
     public PoolDraft(PoolView view)
     {
-        (View, Builder) = (view, new NodeBuilder(view.Pool, view.Options));
+        (View, Builder) = (view, new NodeBuilder(view.Pool, view.Options, view.Hold?.StorageImage));
+        Rollout = new RolloutGate(view.Hold);
         Admission = new ClaimAdmission(view);
         _claims = view.Claims.Where(Admission.Counts).ToDictionary(ObjectKey.Of);
         ClaimsOn = _claims.Values.ToLookup(claim => claim.Spec.Node!);
@@ -33,6 +35,7 @@ internal sealed class PoolDraft
     public PoolView View { get; }
     public StoragePool Pool => View.Pool;
     public NodeBuilder Builder { get; }
+    public RolloutGate Rollout { get; }
 
     /// <summary>The pool is deleted and holds nothing. Until then a deleted pool serves and repairs as before.</summary>
     public bool IsEnding { get; }
@@ -59,6 +62,9 @@ internal sealed class PoolDraft
     public List<UnclaimedCopy> Unclaimed { get; } = [];
     public List<Problem> Problems { get; } = [];
     public List<string> Activities { get; } = [];
+
+    /// <summary>To record once the status is written.</summary>
+    public List<PlannedEvent> Events { get; } = [];
 
     /// <summary>The numbers of shared gateways; null while no cluster shares them.</summary>
     public (int Ready, int Outdated)? Gateways { get; set; }

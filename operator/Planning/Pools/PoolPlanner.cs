@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Operator.Planning.Rollouts;
 using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 
@@ -7,7 +8,9 @@ namespace Redoubt.Operator.Planning.Pools;
 /// <summary>Plans one storage pool, as a pure function without I/O.</summary>
 internal static class PoolPlanner
 {
-    public static PoolDraft Plan(PoolView view)
+    public static PoolDraft Plan(PoolView view) => PoolRollout.Plan(view, PlanPool);
+
+    private static PoolDraft PlanPool(PoolView view)
     {
         var (draft, pool) = (new PoolDraft(view), view.Pool);
         if (pool.DeletionTimestamp() is not null && !pool.HasFinalizer(PoolNames.Finalizer))
@@ -35,6 +38,7 @@ internal static class PoolPlanner
         }
 
         draft.Problems.AddRange(view.Refusals.Where(r => r.IsTold).Select(r => new Problem("ApplyFailed", r.Error.Message)));
+        draft.Problems.AddRange(MaintenanceWindow.Of(pool.Spec.Maintenance, view.Now).Problems);
         PlanSharedObjects(draft);
         new ClaimPlan(draft).Plan();
         new MoveRequestPlan(draft).Plan();

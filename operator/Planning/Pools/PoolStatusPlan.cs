@@ -44,7 +44,7 @@ internal static class PoolStatusPlan
             OutdatedGateways = draft.Gateways?.Outdated,
             Clusters = clusters.Count,
             Zones = [.. staying.CountBy(node => node.Zone).OrderByDescending(zone => zone.Value).Select(zone => zone.Key).Except([""])],
-            Image = images.ToList() is [var only] ? only : null,
+            Image = images.DefaultIfEmpty(draft.View.Hold?.StorageImage).ToList() is [var only] ? only : null,
             Nodes = nodes.ConvertAll(node => new PoolNodeStatus
             {
                 Name = node.Name,

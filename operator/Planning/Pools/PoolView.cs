@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Rollouts;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.V1;
 
@@ -44,4 +45,10 @@ internal sealed record PoolView(StoragePool Pool, OperatorOptions Options, DateT
     public IReadOnlyDictionary<string, OrderResult> Orders { get; init; } = new Dictionary<string, OrderResult>();
 
     public IReadOnlyList<Refusal> Refusals { get; init; } = [];
+
+    /// <summary>Whether an operator upgrade may begin to roll the pool.</summary>
+    public RolloutTurn Turn { get; init; }
+
+    /// <summary>Filled in by <see cref="PoolRollout"/>; null: no rollout is held back.</summary>
+    public RolloutHold? Hold { get; init; }
 }

@@ -59,6 +59,7 @@ internal sealed class SharedGatewayPlan(PoolDraft draft)
         Build = number => builder.Pod(number, poolId, Service(PoolNames.GatewayLinks(draft.Pool.Name()))!),
         IsLost = pod => draft.View.Machines.Any(machine => machine.Name() == pod.Spec.NodeName && !machine.IsReady()),
         IsAway = IsSilent,
+        Gate = draft.Rollout,
 
         // No check is needed: the other gateways keep running until the replacement is ready.
         WouldBeTaken = (_, _) => true,

@@ -7,6 +7,7 @@ using Redoubt.Control.Streams;
 using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Rollouts;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Planning.Streams;
@@ -175,7 +176,7 @@ internal sealed class StreamBuilder
         return PodParts.Server(_cluster) with
         {
             Name = Names.Stream,
-            Image = _cluster.Spec.Images.Storage ?? _view.Options.StorageImage,
+            Image = DependentPods.StorageImage(_view.Cluster!, _view.Options),
             Command = ["/redoubt/stream/Redoubt.Stream"],
             Env =
             [

@@ -1,6 +1,7 @@
 using System.Globalization;
 using k8s.Models;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Rollouts;
 using Redoubt.Orchestration.Streams;
 
 namespace Redoubt.Operator.Planning.Streams;
@@ -89,7 +90,7 @@ internal static class StreamPodPlan
             Stop(draft, Behind, new PlannedEvent(true, "PodReplaced", $"The stream's pod is replaced: {Behind}"));
         }
 
-        bool isCurrent = draft.Pod is { } kept && PlanDraft.IsCurrent(kept, builder.Pod(0));
+        bool isCurrent = draft.Pod is { } kept && (PlanDraft.IsCurrent(kept, builder.Pod(0)) || AwaitsRollout(draft, kept));
         var problem = isCurrent || draft.IsDeleted ? null : StreamChecks.AgainstPod(draft, builder.Definition());
         switch (StreamLife.Plan(new(draft.IsDeleted, draft.Pod is not null, isCurrent, draft.Report?.State, problem is not null)))
         {
@@ -112,6 +113,11 @@ internal static class StreamPodPlan
                 break;
         }
     }
+
+    /// <summary>Whether an outdated pod that publishes stays until its cluster is updated. An edit of the stream does not wait.</summary>
+    private static bool AwaitsRollout(StreamDraft draft, V1Pod pod) => DependentPods.AwaitCluster(draft.Cluster, draft.View.Options)
+        && !draft.IsDeleted && draft.Old.ObservedGeneration == draft.Stream.Generation() && StreamStatusPlan.Publishes(draft.Old.Phase)
+        && pod.GetLabel(Names.VolumeLabel) == draft.Cluster.Status?.VolumeId;
 
     private static string? Architecture(StreamDraft draft) =>
         ArchitecturePlan.Needed(draft.Cluster.Spec, draft.Cluster.Status?.Architecture);

@@ -39,8 +39,11 @@ internal sealed class TenantPlan(PlanDraft draft)
         };
 
     /// <summary>Whether the cluster's pools run their wanted image. A compute must not get a new release before its storage has.</summary>
-    public bool AreNodesCurrent => draft.Snapshot.Pools.Where(pool => draft.Claims.Any(claim => claim.InPool() == ObjectKey.Of(pool)))
-        .All(pool => pool.Status?.Image == (pool.Spec.Image ?? draft.Snapshot.Options.StorageImage));
+    public bool AreNodesCurrent => OutdatedPool is null;
+
+    /// <summary>A pool with copies of the cluster that does not run its wanted image.</summary>
+    public StoragePool? OutdatedPool =>
+        draft.Snapshot.Pools.FirstOrDefault(pool => draft.Claims.Any(claim => claim.InPool() == ObjectKey.Of(pool)) && IsOutdated(pool));
 
     private StoragePool? Pool => Find(Wanted);
 
@@ -98,6 +101,8 @@ internal sealed class TenantPlan(PlanDraft draft)
         }
     }
 
+    private bool IsOutdated(StoragePool pool) => pool.Status?.Image != (pool.Spec.Image ?? draft.Snapshot.Options.StorageImage);
+
     private StoragePool? Find(ObjectKey? key) => draft.Snapshot.Pools.FirstOrDefault(pool => ObjectKey.Of(pool) == key);
 
     private string? Against() => Pool switch
@@ -114,6 +119,10 @@ internal sealed class TenantPlan(PlanDraft draft)
         { Status.Zones: { } zones } when !IsInside && draft.Spec.Storage.Zones is { } own && zones.Except(own).Any() =>
             $"has nodes in {string.Join(", ", zones.Except(own))}: add that to spec.storage.zones, or remove the field",
         var pool when AgainstStores(pool) is { } why => why,
+
+        // The cluster's computes may be of a later release than the nodes.
+        { Status.Rollout.Phase: RolloutStatus.Pending } pool when !IsInside && IsOutdated(pool) =>
+            "takes no further cluster until its nodes have their new image: its status.rollout says how to begin that update",
         _ when IsInside || draft.Snapshot.ResolvesPooledCopies == true => null,
         _ when draft.Snapshot.ResolvesPooledCopies is null => AwaitsDns,
         _ => "cannot be used, because a test name that the operator publishes in an EndpointSlice does not resolve. kube-dns reads no "

@@ -281,6 +281,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
 
     private bool MayGoOn()
     {
+        draft.Rollout.NeedsStorage = true;
         if (UpgradeChecks.Hindrance(draft) is { } why)
         {
             draft.Problems.Add(new Problem(

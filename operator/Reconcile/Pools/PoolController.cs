@@ -5,14 +5,15 @@ using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Pools;
 using Redoubt.Operator.Planning.Tenants;
+using Redoubt.Operator.Reconcile.Rollouts;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile.Pools;
 
 /// <summary>Reconciles each pool and its claims: observes, plans, acts, and writes the statuses (docs/decisions/0282).</summary>
 internal sealed partial class PoolController(
-    KubeApi api, ObjectCaches caches, PoolObserver observer, AgentOrders agents, EventRecorder events, PoolMetrics metrics,
-    TimeProvider time, ILogger log)
+    KubeApi api, ObjectCaches caches, PoolObserver observer, RolloutQueue rollouts, AgentOrders agents, EventRecorder events,
+    PoolMetrics metrics, TimeProvider time, ILogger log)
 {
     private const int Workers = 4;
 
@@ -81,6 +82,7 @@ internal sealed partial class PoolController(
         var certificates = caches.Secrets.Get(key with { Name = PoolNames.TlsSecret(key.Name) });
         var (answers, owesOrders) = (calls.AskAsync(view.Pods, certificates, cancel), gateways.SendAsync(view, certificates, cancel));
         await Task.WhenAll(answers, owesOrders);
+        view = view with { Turn = rollouts.Ask(pool.Metadata, pool.Status?.Rollout) };
         var plan = PoolPlanner.Plan(
             view with { Answers = await answers, Orders = calls.Results, Misses = gateways.Misses, Refusals = _refusals.Of(key) });
         foreach (var done in await executor.DoAsync(pool, plan.Steps, cancel))
@@ -90,6 +92,11 @@ internal sealed partial class PoolController(
 
         bool hasOrdered = await calls.SendAsync(plan, cancel);
         await WriteStatusesAsync(plan, cancel);
+        foreach (var planned in plan.Events)
+        {
+            await events.RecordAsync(pool, planned, cancel);
+        }
+
         PoolSeries.Publish(metrics, key, plan);
         bool isStarting = plan.ClaimStatuses.Values.Any(status => status is { Phase: ClaimPhases.Starting, Message: null });
         return hasOrdered || await owesOrders ? Soon : isStarting ? Busy : Quiet;

@@ -51,6 +51,9 @@ public static class ConditionTypes
     /// <summary>A major upgrade is advancing; false: it needs somebody. Only while the spec has another version than the volume.</summary>
     public const string MajorUpgrade = "MajorUpgrade";
 
+    /// <summary>Present only while a rolling update of a cluster or a pool waits.</summary>
+    public const string RolloutPending = "RolloutPending";
+
     /// <summary>Nothing shortens the history window. Present only with <c>spec.history</c>.</summary>
     public const string HistoryWindow = "HistoryWindow";
 

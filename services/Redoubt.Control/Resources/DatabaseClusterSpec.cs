@@ -75,6 +75,9 @@ public sealed class DatabaseClusterSpec
     [JsonPropertyName("images")] public ImagesSpec Images { get; set; } = new();
     [JsonPropertyName("monitoring")] public MonitoringSpec Monitoring { get; set; } = new();
 
+    /// <summary>When outdated pods may be replaced; null: at any time.</summary>
+    [JsonPropertyName("maintenance")] public MaintenanceSpec? Maintenance { get; set; }
+
     /// <summary>Whether the operator leaves the cluster as it is, whatever happens to it.</summary>
     [JsonPropertyName("paused")] public bool Paused { get; set; }
 

@@ -42,6 +42,12 @@ public sealed class DatabaseClusterStatus
     /// <summary>An image of the spec that could not be pulled or is unusable. The operator does not try it again.</summary>
     [JsonPropertyName("failedComputeImage")] public string? FailedComputeImage { get; set; }
 
+    /// <summary>Image that new storage, gateway and stream pods get. It stays the old one while a rollout waits.</summary>
+    [JsonPropertyName("storageImage")] public string? StorageImage { get; set; }
+
+    /// <summary>Null: no rolling update waits or runs.</summary>
+    [JsonPropertyName("rollout")] public RolloutStatus? Rollout { get; set; }
+
     /// <summary>Why PostgreSQL last exited and was restarted inside its pod, as the agent reported it.</summary>
     [JsonPropertyName("lastRestart")] public string? LastRestart { get; set; }
 

@@ -82,6 +82,7 @@ internal sealed class Plugin : CommandProgram
             new KubernetesStatusVerbs(), new KubernetesSleepVerbs(), new KubernetesUpgradeVerbs(), new KubernetesAccessVerbs(),
             new KubernetesLoadVerbs(), new KubernetesBranchVerbs(), new KubernetesHistoryVerbs(), new KubernetesSnapshotVerbs(),
             new KubernetesRestoreVerbs(), new KubernetesStreamVerbs(), new KubernetesImportVerbs(), new KubernetesRoleVerbs(),
+            new ApproveVerb(),
         ];
         return [.. sets.SelectMany(set => set.Listings), BenchVerb.Create(), ReportVerb.Create()];
     }

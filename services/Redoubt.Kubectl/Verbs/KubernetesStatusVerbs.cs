@@ -79,6 +79,11 @@ internal sealed class KubernetesStatusVerbs : StatusVerbs<KubernetesCall>
             Console.WriteLine(warning.Message);
         }
 
+        if (status.Rollout is { } rollout)
+        {
+            Section(rollout.Message + (rollout.Pods is { } pods ? $"\nPods to replace: {string.Join(", ", pods)}" : ""));
+        }
+
         Section($"Connect: {Advice.Of($"psql {name}", api.Namespace)}\n"
             + $"Applications use the Service {cluster.WriteService()} and the Secret {name}-app.");
         Section(Instances(cluster, await UnlessForbiddenAsync(api.PodsAsync(name))));

@@ -43,6 +43,18 @@ public sealed class BranchPlannerTests
     }
 
     [Fact]
+    public void An_upgraded_branch_gets_the_release_that_its_cluster_runs()
+    {
+        var view = Idle();
+        view.Branch.Status = view.Branch.Status! with { PostgresVersion = 18 };
+        view = view with { Options = Rollouts.RolloutWorld.Release(view.Options, 2) };
+        view.Cluster!.Status!.LastGoodComputeImage = "redoubt-compute:1-pg17";
+        Assert.Equal("redoubt-compute:1-pg18", Wake(view).Spec.Containers[0].Image);
+        view.Cluster.Status.LastGoodComputeImage = "redoubt-compute:2-pg17";
+        Assert.Equal("redoubt-compute:2-pg18", Wake(view).Spec.Containers[0].Image);
+    }
+
+    [Fact]
     public void The_pod_has_nothing_of_the_cluster_and_none_of_its_selectors_finds_it()
     {
         var view = Idle();

@@ -128,7 +128,7 @@ public sealed class StreamPlannerTests
         _ = change switch
         {
             "tables" => view.Stream.Spec = view.Stream.Spec with { Tables = ["orders"] },
-            "image" => view = view with { Options = view.Options with { StorageImage = "redoubt:2" } },
+            "image" => view.Cluster!.Status!.StorageImage = view.Cluster.Spec.Images.Storage = "redoubt:2",
             "compute image" => view.Cluster!.Status!.LastGoodComputeImage = "redoubt-compute:2-pg17",
             "volume" => view.Cluster!.Status!.VolumeId = Uid,
             _ => (object)(view.Cluster!.Spec.Postgres.Parameters = Parameters("max_connections", "500")),

@@ -24,5 +24,6 @@ internal sealed record StoragePoolSpec
     [JsonPropertyName("nodeSelector")] public IDictionary<string, string>? NodeSelector { get; init; }
     [JsonPropertyName("tolerations")] public IList<V1Toleration>? Tolerations { get; init; }
     [JsonPropertyName("priorityClassName")] public string? PriorityClassName { get; init; }
+    [JsonPropertyName("maintenance")] public MaintenanceSpec? Maintenance { get; init; }
     [JsonPropertyName("monitoring")] public PoolMonitoringSpec Monitoring { get; init; } = new();
 }

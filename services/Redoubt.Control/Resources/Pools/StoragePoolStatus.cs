@@ -18,6 +18,7 @@ internal sealed record StoragePoolStatus
     [JsonPropertyName("image")] public string? Image { get; init; }
     [JsonPropertyName("nodes")] public IList<PoolNodeStatus>? Nodes { get; init; }
     [JsonPropertyName("unclaimed")] public IList<UnclaimedCopy>? Unclaimed { get; init; }
+    [JsonPropertyName("rollout")] public RolloutStatus? Rollout { get; init; }
     [JsonPropertyName("observedGeneration")] public long? ObservedGeneration { get; init; }
     [JsonPropertyName("conditions")] public IList<V1Condition>? Conditions { get; init; }
 }
