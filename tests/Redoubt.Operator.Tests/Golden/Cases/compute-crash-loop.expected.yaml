@@ -81,6 +81,7 @@ status:
   vdl: 0/1F00000
   computeGeneration: 4
   computeImage: redoubt-compute:1-pg17
+  storageImage: redoubt:1
   storageSize: 10Gi
   postgresVersion: 17
   service: demo-rw

@@ -75,6 +75,15 @@ status:
   lastGoodComputeImage: postgres:17
   lastGoodAgentImage: redoubt-compute:1-pg17
   failedComputeImage: postgres:17-alpine
+  storageImage: redoubt:1
+  rollout:
+    id: r-a2250040
+    phase: Rolling
+    message: The rolling update (compute image postgres:17) is under way
+    changes:
+      - compute image postgres:17
+    since: 2026-01-02T03:04:05Z
+    target: 05312cd3c6442ce4002db769
   storageSize: 10Gi
   postgresVersion: 17
   service: demo-rw

@@ -82,6 +82,19 @@ status:
   agentImage: redoubt-compute:1-pg17
   lastGoodComputeImage: postgres:17
   lastGoodAgentImage: redoubt-compute:1-pg17
+  storageImage: redoubt:2
+  rollout:
+    id: r-563338c8
+    phase: Rolling
+    message: The rolling update (compute image redoubt-compute:2-pg17) is under way
+    changes:
+      - compute image redoubt-compute:2-pg17
+    pods:
+      - demo-storage-1
+      - demo-storage-2
+    since: 2026-01-02T03:04:05Z
+    operatorUpgrade: true
+    target: f0532ef1e9302ce4002db769
   storageSize: 10Gi
   postgresVersion: 17
   service: demo-rw

@@ -79,6 +79,7 @@ status:
   primary: demo-compute-2
   computeGeneration: 2
   computeImage: redoubt-compute:1-pg17
+  storageImage: redoubt:1
   storageSize: 10Gi
   import:
     id: export//11111111-2222-3333-4444-555555555555

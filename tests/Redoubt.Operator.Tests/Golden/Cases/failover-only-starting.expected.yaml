@@ -61,6 +61,7 @@ status:
   computeGeneration: 2
   computeImage: redoubt-compute:1-pg17
   lastGoodComputeImage: redoubt-compute:1-pg17
+  storageImage: redoubt:1
   storageSize: 10Gi
   postgresVersion: 17
   service: demo-rw

@@ -62,6 +62,22 @@ status:
   computeGeneration: 2
   computeImage: redoubt-compute:0
   lastGoodComputeImage: redoubt-compute:0
+  storageImage: redoubt:1
+  rollout:
+    id: r-dd0f4988
+    phase: Rolling
+    message: The rolling update (storage image redoubt:1) is under way
+    changes:
+      - storage image redoubt:1
+    pods:
+      - demo-compute-1
+      - demo-compute-2
+      - demo-storage-0
+      - demo-storage-1
+      - demo-storage-2
+    since: 2026-01-02T03:04:05Z
+    operatorUpgrade: true
+    target: f9333c2df2f42ce4002db769
   storageSize: 10Gi
   postgresVersion: 17
   service: demo-rw

@@ -84,6 +84,7 @@ status:
   computeGeneration: 1
   computeImage: redoubt-compute:1-pg17
   lastGoodComputeImage: redoubt-compute:1-pg17
+  storageImage: redoubt:1
   storageSize: 10Gi
   archive:
     lagSeconds: 0

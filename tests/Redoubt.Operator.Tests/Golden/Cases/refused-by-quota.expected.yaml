@@ -66,6 +66,7 @@ status:
       status: "True"
       type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
+  storageImage: redoubt:1
   storageSize: 10Gi
   service: demo-rw
   replicas: 0

@@ -78,6 +78,7 @@ status:
   primary: demo-compute-3
   computeGeneration: 4
   computeImage: redoubt-compute:1-pg17
+  storageImage: redoubt:1
   storageSize: 10Gi
   postgresVersion: 17
   service: demo-rw

@@ -65,6 +65,7 @@ status:
       status: "True"
       type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
+  storageImage: redoubt:1
   storageSize: 10Gi
   restore:
     volumeId: 99999999-2222-3333-4444-555555555555

@@ -76,6 +76,7 @@ status:
   primary: demo-compute-2
   computeGeneration: 2
   computeImage: redoubt-compute:1-pg17
+  storageImage: redoubt:1
   storageSize: 10Gi
   restore:
     volumeId: 99999999-2222-3333-4444-555555555555

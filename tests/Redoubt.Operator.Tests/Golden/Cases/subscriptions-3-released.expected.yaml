@@ -66,6 +66,7 @@ status:
   computeGeneration: 1
   computeImage: redoubt-compute:1-pg17
   lastGoodComputeImage: redoubt-compute:1-pg17
+  storageImage: redoubt:1
   storageSize: 10Gi
   restore:
     volumeId: 99999999-2222-3333-4444-555555555555

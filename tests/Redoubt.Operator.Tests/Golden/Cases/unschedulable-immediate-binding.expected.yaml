@@ -67,6 +67,7 @@ status:
       status: "True"
       type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
+  storageImage: redoubt:1
   storageSize: 10Gi
   service: demo-rw
   replicas: 0

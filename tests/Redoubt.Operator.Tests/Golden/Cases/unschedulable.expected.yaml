@@ -71,6 +71,7 @@ status:
   primary: demo-compute-1
   computeGeneration: 1
   computeImage: redoubt-compute:1-pg17
+  storageImage: redoubt:1
   storageSize: 10Gi
   postgresVersion: 17
   service: demo-rw

@@ -67,6 +67,7 @@ status:
       status: "True"
       type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
+  storageImage: redoubt:1
   service: demo-rw
   replicas: 0
   selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica
