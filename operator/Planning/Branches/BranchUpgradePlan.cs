@@ -67,7 +67,8 @@ internal static class BranchUpgradePlan
     public static ComputeImages Images(BranchDraft draft, ComputeImages cluster) => draft.Status switch
     {
         { PostgresImage: { } image } => new ComputeImages(image, cluster.Agent ?? cluster.Postgres),
-        { PostgresVersion: { } version } => new ComputeImages(DependentPods.ComputeImage(draft.Cluster, draft.View.Options, cluster, version)),
+        { PostgresVersion: { } version } =>
+            new ComputeImages(DependentPods.ComputeImage(draft.Cluster, draft.View.Options, cluster, version)),
         _ => cluster,
     };
 

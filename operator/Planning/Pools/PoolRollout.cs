@@ -63,6 +63,7 @@ internal static class PoolRollout
             IsWhole = draft.Nodes.TrueForAll(node => node.LeavesBecause is not null || node.Answer is not null),
             IsDown = !draft.Nodes.Exists(node => node.IsUp),
             Pods = draft.View.Pods,
+            StorageNames = draft.Nodes.Select(node => node.Name),
         };
     }
 

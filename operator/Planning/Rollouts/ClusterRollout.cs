@@ -81,6 +81,7 @@ internal static class ClusterRollout
             IsWhole = Is(ConditionTypes.StorageHealthy) && draft.Replicas.Count(draft.IsUp) >= draft.Spec.Replicas,
             IsDown = !Is(ConditionTypes.Ready),
             Pods = draft.Snapshot.Pods,
+            StorageNames = draft.Copies.Select(copy => copy.Name),
         };
 
         bool Is(string type) => status.Conditions?.Any(condition => condition.Type == type && condition.Status == "True") == true;

@@ -37,7 +37,7 @@ internal sealed record MaintenanceWindow(DateTime? OpensAt, string? Error = null
 
             return new(start > now ? start : null);
         }
-        catch (FormatException e)
+        catch (Exception e) when (e is FormatException or MissingSeedException)
         {
             return new(null, $"{Field}.schedule cannot be read ({e.Message.TrimEnd('.')}); {Example}");
         }

@@ -52,7 +52,7 @@ internal sealed class RolloutPolicy(RolloutView view)
         }
 
         // Storage that has begun to roll is finished, so that its copies do not differ for days. A later change for it joins in.
-        bool finishesStorage = WasRolling && _found.StoragePods.Intersect(_old!.Pods ?? []).Any();
+        bool finishesStorage = WasRolling && _found.StoragePods.Count > 0 && view.StorageNames.Intersect(_old!.Pods ?? []).Any();
         if (finishesStorage || (_found.NeedsStorage && (_found.ChangesStorageImage || _found.StoragePods.Count > 0)))
         {
             return new(Rolling(rollout), RolloutScope.Storage);

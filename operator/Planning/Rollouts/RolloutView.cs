@@ -44,4 +44,7 @@ internal sealed record RolloutView
     public required bool IsDown { get; init; }
 
     public required IReadOnlyList<V1Pod> Pods { get; init; }
+
+    /// <summary>The names of all storage pods, or of a pool's nodes.</summary>
+    public required IEnumerable<string> StorageNames { get; init; }
 }

@@ -126,8 +126,11 @@ public sealed class PoolRolloutTests
     };
 
     /// <summary>A further claim of the cluster's volume. It is enough to tie the cluster to the pool.</summary>
-    private static PooledClaim InPool(V1PersistentVolumeClaim claim) =>
-        new(claim with { Metadata = claim.Metadata with { Name = "demo-storage-9", Uid = "pooled" } }, new ObjectKey("default", "p"));
+    private static PooledClaim InPool(V1PersistentVolumeClaim claim) => PooledClaim.Of(new PoolClaim
+    {
+        Metadata = claim.Metadata with { Name = "demo-storage-9", Uid = "pooled" },
+        Spec = new() { Pool = "default/p", Size = "1Gi" },
+    });
 
     private static PoolView View(PoolWorld world, DateTime now) =>
         world.View() with { Options = RolloutWorld.Release(world.View().Options, 2), Now = now };
