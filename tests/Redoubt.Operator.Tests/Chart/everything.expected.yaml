@@ -290,7 +290,7 @@ data:
 ---
 # Source: redoubt/templates/rbac.yaml
 # Zones come from nodes; whether volumes can be made and grow, from storage classes; whether a disk can leave its node, from its
-# PersistentVolume. Helm never upgrades a definition: the operator does.
+# PersistentVolume. Selectors need the labels of namespaces. Helm never upgrades a definition: the operator does.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -630,6 +630,8 @@ spec:
               value: redoubt
             - name: REDOUBT_RUN_AS_USER
               value: "none"
+            - name: REDOUBT_MAX_CONCURRENT_ROLLOUTS
+              value: "1"
             - name: REDOUBT_EXCLUDE_NAMESPACES
               value: team-a,team-b
             - name: REDOUBT_CLUSTER_SELECTOR
