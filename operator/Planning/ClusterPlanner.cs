@@ -5,6 +5,7 @@ using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Gateways;
 using Redoubt.Operator.Planning.Origins;
 using Redoubt.Operator.Planning.Retention;
+using Redoubt.Operator.Planning.Rollouts;
 using Redoubt.Operator.Planning.Sleep;
 using Redoubt.Operator.Planning.Streams;
 using Redoubt.Operator.Planning.Upgrades;
@@ -21,13 +22,13 @@ public static class ClusterPlanner
     public static ClusterPlan Plan(ClusterSnapshot snapshot)
     {
         snapshot = CopiesPlan.WithDefault(snapshot);
-        return ClusterAdoption.Plan(snapshot) ?? HistoryPodPlan.AddTo(PlanCluster(snapshot), snapshot);
+        return ClusterAdoption.Plan(snapshot) ?? HistoryPodPlan.AddTo(
+            ClusterRollout.Plan(VolumeView.Of(OriginPlan.WithoutStaleStatus(snapshot)), PlanCluster), snapshot);
     }
 
-    private static ClusterPlan PlanCluster(ClusterSnapshot snapshot)
+    private static ClusterPlan PlanCluster(PlanDraft draft)
     {
-        snapshot = VolumeView.Of(OriginPlan.WithoutStaleStatus(snapshot));
-        var draft = new PlanDraft(snapshot);
+        var snapshot = draft.Snapshot;
         if (snapshot.Cluster.Metadata.DeletionTimestamp is not null)
         {
             return DeletionPlan.Plan(RetainedVolumesPlan.SpareRefused(draft));
@@ -103,6 +104,7 @@ public static class ClusterPlanner
         draft.Steps.AddRange(ZoneFile.Fill(snapshot.Pods, snapshot.Nodes, draft.Spec));
         RetentionPlan.Plan(draft);
         Access.InheritedMetadataPlan.Plan(draft);
+        draft.Problems.AddRange(MaintenanceWindow.Of(draft.Spec.Maintenance, snapshot.Now).Problems);
         NodeOpinionPlan.Check(draft);
         PlacementPlan.Check(draft);
         SlowCopyPlan.Check(draft);

@@ -30,7 +30,7 @@ public sealed record SchedulePlan(
             {
                 times = CronExpression.Parse(schedule.Spec.Schedule);
             }
-            catch (CronFormatException e)
+            catch (Exception e) when (e is CronFormatException or MissingSeedException)
             {
                 statuses.Add((schedule, Status(schedule, Invalid, $"spec.schedule cannot be read ({e.Message.TrimEnd('.')}); write for example \"0 3 * * *\"", last, null, view.Now)));
                 continue;

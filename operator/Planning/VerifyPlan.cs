@@ -80,7 +80,7 @@ public sealed record VerifyPlan(VerifyStatus? Status)
                 ? status with { Phase = VerifyPhases.Scheduled, NextTime = next, Message = $"The next test restore is at {Text(next)}" }
                 : status with { Message = $"spec.objectStore.verify never matches a date; {Example}" };
         }
-        catch (CronFormatException e)
+        catch (Exception e) when (e is CronFormatException or MissingSeedException)
         {
             return status with { Message = $"spec.objectStore.verify cannot be read ({e.Message.TrimEnd('.')}); {Example}" };
         }

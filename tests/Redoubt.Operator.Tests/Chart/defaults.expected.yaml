@@ -351,6 +351,8 @@ spec:
               value: redoubt
             - name: REDOUBT_RUN_AS_USER
               value: "10001"
+            - name: REDOUBT_MAX_CONCURRENT_ROLLOUTS
+              value: "1"
             - name: DOTNET_EnableDiagnostics
               value: "0"
           ports:

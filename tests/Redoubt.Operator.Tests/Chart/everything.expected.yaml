@@ -634,6 +634,8 @@ spec:
               value: redoubt
             - name: REDOUBT_RUN_AS_USER
               value: "none"
+            - name: REDOUBT_MAX_CONCURRENT_ROLLOUTS
+              value: "1"
             - name: REDOUBT_EXCLUDE_NAMESPACES
               value: team-a,team-b
             - name: REDOUBT_CLUSTER_SELECTOR

@@ -359,6 +359,8 @@ spec:
               value: redoubt
             - name: REDOUBT_RUN_AS_USER
               value: "1000680000"
+            - name: REDOUBT_MAX_CONCURRENT_ROLLOUTS
+              value: "1"
             - name: REDOUBT_EXCLUDE_NAMESPACES
               value: "1e3"
             - name: REDOUBT_WATCH_NAMESPACE

@@ -78,6 +78,7 @@ status:
   computeImage: redoubt-compute:1-pg17
   lastGoodComputeImage: redoubt-compute:1-pg17
   copies: 3
+  storageImage: redoubt:1
   postgresVersion: 17
   service: demo-rw
   replicas: 0
