@@ -106,7 +106,7 @@ for major in "${majors[@]}"; do
   [ "$kind" = release ] || runtime "$root"
   cp -a "$work/redoubt-agent" "$root/redoubt"
   bin=$(REDOUBT_ROOT=$top REDOUBT_HOME=$home dotnet "$programs/Redoubt.Cli/Redoubt.Cli.dll" bindir --postgres "$major")
-  "$here/postgres.sh" "$bin" "$root"
+  "$here/postgres.sh" "$bin" "$root" # with the pgvector that bindir has added
   mkdir -p "$root/usr/lib/locale"
   [ ! -d /usr/lib/locale/C.utf8 ] || cp -a /usr/lib/locale/C.utf8 "$root/usr/lib/locale/"
   image "redoubt-compute-pg$major" '"/redoubt/Redoubt.Compute"' "/usr/lib/postgresql/$major/bin:"

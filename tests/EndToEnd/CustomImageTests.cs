@@ -11,10 +11,10 @@ public sealed class CustomImageTests(InstalledFixture installed)
     public async Task PostgreSQL_of_the_users_own_image_serves_survives_its_pod_and_stays_when_the_next_image_has_none()
     {
         var target = installed.Target;
-        var database = new Database(target, installed.Namespace, "vectors");
+        var database = new Database(target, installed.Namespace, "places");
         var image = await target.PostgresImageAsync();
         var yaml = (await File.ReadAllTextAsync(Path.Combine(Repository.Root, "examples", "custom-image.yaml")))
-            .Replace("pgvector/pgvector:pg17", image).Replace("[vector]", "[pg_trgm]").Replace("copies: 3", "copies: 1").Replace("size: 10Gi", "size: 1Gi")
+            .Replace("postgis/postgis:17-3.5", image).Replace("[postgis]", "[pg_trgm]").Replace("copies: 3", "copies: 1").Replace("size: 10Gi", "size: 1Gi")
             .Replace("requests: {cpu: 500m, memory: 1Gi}", "requests: {cpu: 50m, memory: 128Mi}")
             .Replace("  compute:\n", $$"""
                   compute:
@@ -37,7 +37,7 @@ public sealed class CustomImageTests(InstalledFixture installed)
         await target.Client.DeleteNamespacedPodAsync((await database.PodsAsync("compute")).Single().Name(), database.Namespace);
         await database.UntilAsync(
             "the next compute pod",
-            async () => (await database.PodsAsync("compute")).Any(p => p.Name() == "vectors-compute-2" && p.Serves()));
+            async () => (await database.PodsAsync("compute")).Any(p => p.Name() == "places-compute-2" && p.Serves()));
         await database.SqlAsync("insert into t values (0, md5('0'))");
         Console.WriteLine($"from delete of its pod to the next commit: {clock.Elapsed.TotalSeconds:0.0} s");
 

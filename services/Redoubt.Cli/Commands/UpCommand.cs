@@ -153,6 +153,11 @@ internal static class UpCommand
             Console.WriteLine($"Archive retention: {(hours == 0 ? "everything is kept" : Duration.Format(TimeSpan.FromHours(hours)))}");
         }
 
+        if (existing is not null)
+        {
+            await ClusterBuild.AddPgvectorAsync(existing, paths, Console.WriteLine, cancellation);
+        }
+
         if (existing is null)
         {
             spec = await ManifestBootstrap.PrepareAsync(spec, request, paths, cancellation);

@@ -33,6 +33,12 @@ internal static class ClusterBuild
         bool IsUnrecorded(string bin) => spec.BuildOf(major) is null && bin == LastRun(spec, paths);
     }
 
+    /// <summary>Adds pgvector to a cluster's build, if Redoubt has downloaded that without it. The cluster may be running.</summary>
+    public static Task AddPgvectorAsync(ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation) =>
+        Last(spec, paths) is { } bin
+            ? new Pgvector(PostgresFolders.OfThisMachine, spec.Postgres, say).AddAsync(bin, cancellation)
+            : Task.CompletedTask;
+
     /// <summary>A notice that the next start uses another build than the last start; null if it does not.</summary>
     public static async Task<string?> DescribeChangeAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation) =>
         Last(spec, paths) is { } last && await ResolveAsync(spec, paths, _ => { }, cancellation) is var next && !Same(last, next)

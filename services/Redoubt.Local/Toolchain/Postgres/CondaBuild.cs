@@ -10,18 +10,22 @@ internal static class CondaBuild
     /// <exception cref="CliException">micromamba failed; the message has its reason.</exception>
     public static async Task InstallAsync(string micromamba, int major, string prefix, CancellationToken cancellation)
     {
-        string[] arguments =
-        [
-            "create", "--yes", "--quiet", "--prefix", prefix, "--override-channels", "--channel", "conda-forge",
-            $"postgresql={major}", "lz4-c", "zstd",
-        ];
-        var result = await PostgresSource.TryRunAsync(micromamba, arguments, cancellation);
-        if (result.ExitCode != 0)
+        if (await TryCreateAsync(micromamba, prefix, [$"postgresql={major}", "lz4-c", "zstd"], cancellation) is { } failure)
         {
             throw new CliException(
-                $"micromamba could not install PostgreSQL {major} from conda-forge ({Reason(result)})",
+                $"micromamba could not install PostgreSQL {major} from conda-forge ({failure})",
                 $"fix that, install PostgreSQL {major}, or set REDOUBT_PG_BIN.");
         }
+    }
+
+    /// <summary>Creates an environment from conda-forge alone.</summary>
+    /// <returns>Why that has failed; null if it has not.</returns>
+    public static async Task<string?> TryCreateAsync(string micromamba, string prefix, string[] packages, CancellationToken cancellation)
+    {
+        string[] arguments =
+            ["create", "--yes", "--quiet", "--prefix", prefix, "--override-channels", "--channel", "conda-forge", .. packages];
+        var result = await PostgresSource.TryRunAsync(micromamba, arguments, cancellation);
+        return result.ExitCode == 0 ? null : Reason(result);
     }
 
     private static string Reason(ToolResult result)

@@ -40,7 +40,8 @@ internal sealed class InstallFolder(string parent, string name)
         }
     }
 
-    private async Task<FileStream> LockAsync(CancellationToken cancellation)
+    /// <summary>Keeps other commands from changing the installation, until the result is disposed.</summary>
+    public async Task<FileStream> LockAsync(CancellationToken cancellation)
     {
         File.SetUnixFileMode(Directory.CreateDirectory(parent).FullName, (UnixFileMode)0b111_101_101);
         while (true)

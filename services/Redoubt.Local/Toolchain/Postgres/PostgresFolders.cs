@@ -12,6 +12,8 @@ internal sealed record PostgresFolders(Func<string, string?> Variable, string Ca
 
     public IEnumerable<string> SearchPath => (Variable("PATH") ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries);
 
+    public string? Micromamba => SearchPath.Select(folder => Path.Combine(folder, "micromamba")).FirstOrDefault(File.Exists);
+
     public static bool HasServer(string bin) => File.Exists(Path.Combine(bin, "postgres")) && File.Exists(Path.Combine(bin, "initdb"));
 
     /// <summary>The folder that the user has chosen, and the variable that names it.</summary>
