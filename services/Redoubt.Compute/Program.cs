@@ -12,6 +12,7 @@ using Redoubt.Compute.Pages;
 using Redoubt.Compute.Peers;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Load;
+using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
 using Redoubt.Control.Values;
 using Redoubt.Hosting;
@@ -24,6 +25,11 @@ PrivateFiles.SetUmask();
 if (args is [HistoryEnvironment.Mode, ..])
 {
     return await HistoryMode.RunAsync(args[1..]);
+}
+
+if (args is [ExtensionImages.CheckMode])
+{
+    return await ExtensionCheck.RunAsync();
 }
 
 if (args is [LoadCall.Mode, .. var query])
@@ -57,6 +63,12 @@ catch (ConfigurationException e)
 {
     ClosingWords.Say("redoubt-compute", e.Message);
     return 2;
+}
+
+if (options.Extensions.And(options.OldExtensions).FindFault() is { } fault)
+{
+    ClosingWords.Say("redoubt-compute", fault);
+    return MountedExtensions.Unusable;
 }
 
 // Acknowledgements must not wait for the thread pool to grow.

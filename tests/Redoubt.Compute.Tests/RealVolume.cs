@@ -338,7 +338,7 @@ internal sealed class RealVolume : IAsyncDisposable
         environment["REDOUBT_WRITE_QUORUM"] = Text(_shape.WriteQuorum);
         environment["REDOUBT_READ_QUORUM"] = Text(_shape.ReadQuorum);
         environment["REDOUBT_GROUPS"] = Text(_shape.Groups);
-        environment["REDOUBT_PG_VERSION"] = Text(_version);
+        environment.TryAdd("REDOUBT_PG_VERSION", Text(_version));
         environment.TryAdd("REDOUBT_SEGMENTS", string.Join(',', _ports.Select((port, i) => $"storage-{i}=https://127.0.0.1:{port}")));
         foreach (var (key, value) in environment)
         {

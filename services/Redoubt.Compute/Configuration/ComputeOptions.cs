@@ -88,6 +88,10 @@ public sealed record ComputeOptions
     /// <summary>Folder with postgres and initdb.</summary>
     public required string PgBin { get; init; }
 
+    /// <summary>The extension images of this major version, and of the one that an upgrade starts from.</summary>
+    public MountedExtensions Extensions { get; init; } = MountedExtensions.None;
+    public MountedExtensions OldExtensions { get; init; } = MountedExtensions.None;
+
     /// <summary>Path of pgshim.so.</summary>
     public required string Shim { get; init; }
 
@@ -247,6 +251,8 @@ public sealed record ComputeOptions
             Tls = volume.Tls,
             ServerTlsDir = s.Optional(Variables.ServerTlsDir),
             PgBin = Path.GetFullPath(pgBin),
+            Extensions = MountedExtensions.Read(s),
+            OldExtensions = MountedExtensions.ReadOld(s),
             Shim = Path.GetFullPath(shim),
             Port = s.Number(Variables.Port, 1, 65535, 5432),
             ListenAddresses = s.Optional(Variables.ListenAddresses) ?? "127.0.0.1",

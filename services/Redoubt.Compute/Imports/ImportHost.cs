@@ -55,7 +55,8 @@ internal sealed partial class ImportHost(
             await using var guard = new OrphanGuard(scratch, cancellation);
             await scratch.InitializeAsync(Superuser, cancellation);
             var files = new DataDirectory(scratch.New, options.PgVersion, account);
-            new ScratchSettings(parameters, ScratchRelations).Write(files, options.PgVersion, isNew: false, origins: 0);
+            new ScratchSettings(parameters, options.Extensions, ScratchRelations)
+                .Write(files, options.PgVersion, isNew: false, origins: 0);
             var server = new ScratchServer(scratch, Superuser) { IsUpgraded = false };
             await server.RunAsync(() => work(server.ConnectionString("template1")), cancellation);
         }

@@ -48,6 +48,10 @@ internal static class HistoryMode
             options = ComputeOptions.Read(settings);
             account = OsAccount.ForPostgres(options.OsUser);
             live = ReadLive(settings);
+            if (options.Extensions.FindFault() is { } fault)
+            {
+                throw new ConfigurationException(fault);
+            }
         }
         catch (ConfigurationException e)
         {

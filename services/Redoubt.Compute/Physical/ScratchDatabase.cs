@@ -28,7 +28,9 @@ internal sealed class ScratchDatabase(ComputeOptions options, OsAccount account)
             {
                 string file = Path.Combine(data, "answers");
                 string encoded = string.Join(',', open.Select(query => Convert.ToHexString(Encoding.UTF8.GetBytes(query))));
-                string sql = Sql.Command(Ask)
+                var paths = options.Extensions.SearchPaths(new Dictionary<string, string>());
+                string sql = string.Concat(paths.Select(path => Sql.Command($"SET {path.Name} = {Quote.Escaped(path.Value)}")))
+                    + Sql.Command(Ask)
                     + Sql.Command($"COPY (SELECT pg_temp.ask(q) FROM unnest('{{{encoded}}}'::text[]) q) TO {Quote.Escaped(file)}");
                 await new SingleUser(new ServerProgram(options, account))
                     .RunAsync(data, ["postgres"], sql, new Dictionary<string, string>(), cancellation);

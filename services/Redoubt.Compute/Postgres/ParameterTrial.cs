@@ -62,6 +62,8 @@ public sealed partial class ParameterTrial(ComputeOptions options, OsAccount acc
     /// <summary>What PostgreSQL has against a configuration file; nothing when it takes it.</summary>
     public async Task<IReadOnlyList<string>> ComplaintsAsync(string configuration, CancellationToken cancellationToken, bool needsHugePages = false, bool hasLibraryParameters = false)
     {
+        var paths = options.Extensions.SearchPaths(ParametersFile.Read(configuration).Parameters);
+        configuration += string.Concat(paths.Select(path => ParametersFile.Line(path.Name, path.Value)));
         Write("trial.conf", Encoding.UTF8.GetBytes(configuration));
         var (status, error, output) = await RunAsync(["-C", "shared_memory_size"], cancellationToken).ConfigureAwait(false);
         if (status == 0 && long.TryParse(output.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out long memoryMb)

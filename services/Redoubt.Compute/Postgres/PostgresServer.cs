@@ -35,6 +35,7 @@ public sealed class PostgresServer
         List<string> command = ["setsid", .. account.Prefix(diesWithUs: true), Path.Combine(options.PgBin, "postgres"), "-D", options.PgData, .. Parameters.OnCommandLine, .. switches ?? []];
         var start = new ProcessStartInfo(command[0], command.Skip(1)) { WorkingDirectory = options.PgData, UseShellExecute = false, RedirectStandardError = true };
         SetEnvironment(start, files.Environment);
+        options.Extensions.AddTo(start.Environment);
         files.LogPipes?.Make(account);
         var server = new PostgresServer(log, files.Routine, status);
         new Thread(() => server.Run(start, files.LogPipes)) { Name = "postgres", IsBackground = true }.Start();

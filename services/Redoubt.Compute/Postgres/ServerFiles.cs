@@ -314,6 +314,7 @@ public sealed class ServerFiles
             ("unix_socket_directories", SocketFolder),
             (VolumeParameter.Name, $"{_options.Volume}"),
             .. LogPipes?.Parameters ?? [],
+            .. _options.Extensions.SearchPaths(settings.InForce),
             .. raised.Select(p => (p.Name, p.Value)),
             .. ofCopy.Where(p => p.Value is not null).Select(p => (p.Name, p.Value!)),
             .. _options.LoadHistory > TimeSpan.Zero && !settings.InForce.ContainsKey(QueryIds) ? new[] { (QueryIds, "on") } : [],

@@ -5,10 +5,15 @@ using Redoubt.Processes;
 namespace Redoubt.Compute.Postgres;
 
 /// <summary>Runs one of PostgreSQL's programs to its end, as PostgreSQL's user.</summary>
-/// <param name="options">Where the programs are.</param>
+/// <param name="bin">Where the programs are.</param>
 /// <param name="account">Whom they run as.</param>
-public sealed class ServerProgram(ComputeOptions options, OsAccount account)
+public sealed class ServerProgram(string bin, string shim, MountedExtensions extensions, OsAccount account)
 {
+    public ServerProgram(ComputeOptions options, OsAccount account)
+        : this(options.PgBin, options.Shim, options.Extensions, account)
+    {
+    }
+
     /// <summary>Where it works, without the agent's libpq variables such as <c>PGHOST</c>; null: in the root folder, with them.</summary>
     public string? Folder { get; init; }
 
@@ -22,7 +27,7 @@ public sealed class ServerProgram(ComputeOptions options, OsAccount account)
     public async Task<(int Status, string Error, string Output)> RunAsync(
         string program, IEnumerable<string> arguments, string input, IReadOnlyDictionary<string, string> environment, CancellationToken cancellationToken)
     {
-        List<string> command = [.. account.Prefix(diesWithUs: true), Path.Combine(options.PgBin, program), .. arguments];
+        List<string> command = [.. account.Prefix(diesWithUs: true), Path.Combine(bin, program), .. arguments];
         var start = new ProcessStartInfo(command[0], command.Skip(1))
         {
             RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = Folder ?? "/",
@@ -33,9 +38,10 @@ public sealed class ServerProgram(ComputeOptions options, OsAccount account)
         }
 
         PostgresServer.SetEnvironment(start, environment);
+        extensions.AddTo(start.Environment);
 
         // Without its other variables the shim does nothing but give a name to a user that has none.
-        start.Environment.TryAdd("LD_PRELOAD", options.Shim);
+        start.Environment.TryAdd("LD_PRELOAD", shim);
         Preload.AllowSpaces(start.Environment);
         start.Environment.Remove("LC_ALL");
         start.Environment["LC_MESSAGES"] = "C";

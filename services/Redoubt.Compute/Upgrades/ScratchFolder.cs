@@ -38,7 +38,11 @@ internal sealed class ScratchFolder
 
     public ServerProgram NewProgram => new(_options, Account) { Folder = Root };
 
-    public ServerProgram OldProgram => new(_options with { PgBin = _options.Upgrade!.OldBin }, Account) { Folder = Root };
+    public ServerProgram OldProgram => new(_options.Upgrade!.OldBin, _options.Shim, _options.OldExtensions, Account) { Folder = Root };
+
+    /// <summary>For pg_upgrade, which starts the servers of both versions in its own environment.</summary>
+    public ServerProgram UpgradeProgram =>
+        new(_options.PgBin, _options.Shim, _options.Extensions.And(_options.OldExtensions), Account) { Folder = Root };
 
     /// <summary>Creates the folder, empty.</summary>
     public void Create()

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Postgres;
 using Redoubt.Control.Postgres;
 using Redoubt.Wal;
@@ -8,7 +9,7 @@ namespace Redoubt.Compute.Upgrades;
 
 /// <summary>The configuration of the scratch servers: the user's libraries with their parameters, and no worker.</summary>
 /// <param name="relations">The most relations in any one database. pg_dump locks them all at once.</param>
-internal sealed class ScratchSettings(IReadOnlyDictionary<string, string> user, int relations)
+internal sealed class ScratchSettings(IReadOnlyDictionary<string, string> user, MountedExtensions extensions, int relations)
 {
     private const int Connections = 50, FewestLocks = 256, FewestOrigins = 10;
 
@@ -26,7 +27,8 @@ internal sealed class ScratchSettings(IReadOnlyDictionary<string, string> user, 
     public void Write(DataDirectory directory, PgVersion version, bool isNew, int origins)
     {
         bool is18 = version >= PgVersion.Pg18;
-        var taken = user.Where(p => p.Key.Contains('.', StringComparison.Ordinal) || p.Key switch
+        var paths = extensions.SearchPaths(user).Select(path => KeyValuePair.Create(path.Name, path.Value));
+        var taken = user.Concat(paths).Where(p => p.Key.Contains('.', StringComparison.Ordinal) || p.Key switch
         {
             "shared_preload_libraries" or "dynamic_library_path" or "max_stack_depth" => true,
             "extension_control_path" => is18,

@@ -182,8 +182,8 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
     {
         long began = Stopwatch.GetTimestamp();
         await using var guard = new OrphanGuard(_scratch, cancellation);
-        var settings = new ScratchSettings(_parameters, old.MostRelations);
-        settings.Write(old.Files, before.Version, isNew: false, data.Origins.Count);
+        new ScratchSettings(OldParameters.Of(_parameters, options), options.OldExtensions, old.MostRelations)
+            .Write(old.Files, before.Version, isNew: false, data.Origins.Count);
         var shared = await SharedCatalogs.AdjustAsync(_scratch, cancellation);
         progress.Report = progress.Report with { Superuser = shared.Superuser };
         if (shared.Superuser != _superuser)
@@ -193,7 +193,8 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
             began = Stopwatch.GetTimestamp();
         }
 
-        settings.Write(NewFiles, options.PgVersion, isNew: true, shared.Subscriptions + shared.Origins.Count());
+        new ScratchSettings(_parameters, options.Extensions, old.MostRelations)
+            .Write(NewFiles, options.PgVersion, isNew: true, shared.Subscriptions + shared.Origins.Count());
         var output = await RunPgUpgradeAsync(before.Version, shared, cancellation);
         var review = new CatalogReview(_scratch, shared, before.Version);
         await review.RunAsync(cancellation);
@@ -231,7 +232,7 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
         }
 
         var environment = new Dictionary<string, string> { ["PGOPTIONS"] = SessionSettings.ForConnection(_superuser!) };
-        var (status, error, printed) = await _scratch.NewProgram.RunAsync("pg_upgrade", arguments, "", environment, cancellation);
+        var (status, error, printed) = await _scratch.UpgradeProgram.RunAsync("pg_upgrade", arguments, "", environment, cancellation);
         var output = new PgUpgradeOutput(printed + error, _scratch.Root, shared.Databases);
         progress.Report = progress.Report with { Output = output.Text };
         return status == 0 ? output : throw new UpgradeFailedException(output.Failure);

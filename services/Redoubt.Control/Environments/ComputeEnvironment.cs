@@ -73,6 +73,9 @@ public sealed record ComputeEnvironment
     /// <summary>File with the password of <see cref="AppUser"/>.</summary>
     public string? AppPasswordFile { get; init; }
 
+    /// <summary>The mounted extension images, as JSON.</summary>
+    public string? Extensions { get; init; }
+
     /// <summary>File with the declared roles, databases and extensions.</summary>
     public required string DeclaredFile { get; init; }
 
@@ -151,6 +154,7 @@ public sealed record ComputeEnvironment
         { Variables.AppDatabase, AppDatabase },
         { Variables.AppUser, AppUser },
         { Variables.AppPasswordFile, AppPasswordFile },
+        { Variables.Extensions, Extensions },
         { Variables.DeclaredFile, DeclaredFile },
         { Variables.RolePasswordsDir, RolePasswordsDir },
         { Variables.CacheSizeMb, CacheSizeMb },

@@ -60,6 +60,9 @@ public static class Variables
     public const string PeerFile = "REDOUBT_PEER_FILE";
     public const string PgBin = "REDOUBT_PG_BIN";
     public const string Shim = "REDOUBT_SHIM";
+    public const string Extensions = "REDOUBT_EXTENSIONS";
+    public const string ExtensionsDir = "REDOUBT_EXTENSIONS_DIR";
+    public const string CheckParameters = "REDOUBT_CHECK_PARAMETERS";
     public const string Port = "REDOUBT_PORT";
     public const string ListenAddresses = "REDOUBT_LISTEN_ADDRESSES";
     public const string ParametersFile = "REDOUBT_PARAMETERS_FILE";
@@ -89,6 +92,7 @@ public static class Variables
     public const string LoadHistory = "REDOUBT_LOAD_HISTORY";
     public const string AnyArchitecture = "REDOUBT_ANY_ARCHITECTURE";
     public const string UpgradeOldBin = "REDOUBT_UPGRADE_OLD_BIN";
+    public const string UpgradeOldExtensions = "REDOUBT_UPGRADE_OLD_EXTENSIONS";
     public const string UpgradeMode = "REDOUBT_UPGRADE_MODE";
     public const string UpgradeSuperuser = "REDOUBT_UPGRADE_SUPERUSER";
     public const string UpgradeChar = "REDOUBT_UPGRADE_CHAR";

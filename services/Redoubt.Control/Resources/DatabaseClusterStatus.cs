@@ -39,6 +39,10 @@ public sealed class DatabaseClusterStatus
     [JsonPropertyName("lastGoodComputeImage")] public string? LastGoodComputeImage { get; set; }
     [JsonPropertyName("lastGoodAgentImage")] public string? LastGoodAgentImage { get; set; }
 
+    /// <summary>The <see cref="PostgresSpec.Extensions"/> of the newest compute pod and of the one that last served, as JSON.</summary>
+    [JsonPropertyName("extensions")] public string? Extensions { get; set; }
+    [JsonPropertyName("lastGoodExtensions")] public string? LastGoodExtensions { get; set; }
+
     /// <summary>An image of the spec that could not be pulled or is unusable. The operator does not try it again.</summary>
     [JsonPropertyName("failedComputeImage")] public string? FailedComputeImage { get; set; }
 

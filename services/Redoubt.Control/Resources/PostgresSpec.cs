@@ -12,6 +12,9 @@ public sealed class PostgresSpec
     /// <summary>Image with a PostgreSQL of that version, which the agent is brought to; null: that of <c>spec.images.compute</c>.</summary>
     [JsonPropertyName("image")] public string? Image { get; set; }
 
+    /// <summary>Images with further extensions, for PostgreSQL 18 and later.</summary>
+    [JsonPropertyName("extensions")] public IList<ExtensionImageSpec>? Extensions { get; set; }
+
     /// <summary>
     /// PostgreSQL parameters by name: text, numbers or booleans. The custom resource's rules refuse those that Redoubt fixes.
     /// </summary>

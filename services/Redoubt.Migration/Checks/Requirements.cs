@@ -50,7 +50,8 @@ internal sealed class Requirements(
         void Add(Severity severity, string code, string problem, string fix) =>
             found.Add(new(severity, code, database, problem, fix) { Subject = severity == Severity.Blocker ? subject : null });
         string Install(string what) => target.IsRedoubt
-            ? $"Run the cluster on a PostgreSQL with {what}: spec.postgres.image on Kubernetes, REDOUBT_PG_BIN on one machine."
+            ? $"Run the cluster on a PostgreSQL with {what}: spec.postgres.extensions or spec.postgres.image on Kubernetes, "
+                + "REDOUBT_PG_BIN on one machine."
             : $"Install {what} on the target.";
 
         foreach (var (name, version) in extensions)

@@ -121,8 +121,9 @@ internal sealed class TargetNeeds
     {
         string path = Quote.Literal(library.Contains('/') ? library : "$libdir/" + library);
         _needs.TryAdd(
-            $"SELECT max((pg_stat_file(replace({path}, '$libdir', setting) || suffix, true)).size) "
-            + "FROM pg_config, unnest(ARRAY['', '.so']) suffix WHERE name = 'PKGLIBDIR'",
+            $"SELECT max((pg_stat_file(replace({path}, '$libdir', replace(folder, '$libdir', setting)) || suffix, true)).size) "
+            + "FROM pg_config, unnest(ARRAY['', '.so']) suffix, string_to_table(current_setting('dynamic_library_path'), ':') folder "
+            + "WHERE name = 'PKGLIBDIR'",
             size => size is not null ? null : new(true, problem, OtherImage));
     }
 

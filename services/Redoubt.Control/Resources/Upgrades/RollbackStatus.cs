@@ -16,6 +16,9 @@ public sealed record RollbackStatus
     /// <summary>The <see cref="ImagesSpec.Compute"/> that it ran with; null: the operator's.</summary>
     [JsonPropertyName("computeImage")] public string? ComputeImage { get; init; }
 
+    /// <summary>The <see cref="PostgresSpec.Extensions"/> that it ran with, as JSON; null: none.</summary>
+    [JsonPropertyName("extensions")] public string? Extensions { get; init; }
+
     /// <inheritdoc cref="Upgrades.UpgradeReport.NextXid"/>
     [JsonPropertyName("nextXid")] public long NextXid { get; init; }
 }
