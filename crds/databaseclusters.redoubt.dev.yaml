@@ -137,6 +137,87 @@ spec:
                         - &imageForm
                           rule: self.matches(r'^\S+$')
                           message: write the name of an image, without spaces
+                    extensions:
+                      description: Images with further extensions in CloudNativePG's layout, mounted as image volumes at /extensions/NAME. They need PostgreSQL 18 or later, and Kubernetes with image volumes. A pod tries a change out before it replaces the compute pods.
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys: [name]
+                      items:
+                        type: object
+                        required: [name, image]
+                        properties:
+                          name:
+                            description: Name of the folder in which the image is mounted.
+                            type: string
+                            maxLength: 59
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[a-z0-9]([-a-z0-9_]*[a-z0-9])?$')
+                                message: write the name of an extension image in lower-case letters, digits, dashes and underscores, such as pg_cron
+                          image:
+                            description: The image. It must be built for this major version, and for the OS release of PostgreSQL's image.
+                            type: object
+                            required: [reference]
+                            properties:
+                              reference:
+                                description: Name of the image. It is pulled with spec.images.pullSecrets.
+                                type: string
+                                maxLength: 512
+                                x-kubernetes-validations:
+                                  - *imageForm
+                              pullPolicy:
+                                description: Always, IfNotPresent or Never. The default is Always for the tag latest, and otherwise IfNotPresent.
+                                type: string
+                                enum: [Always, IfNotPresent, Never]
+                          extension_control_path:
+                            description: Folders of the image that have a subfolder extension with control files. The default is /share.
+                            type: array
+                            maxItems: 16
+                            items: &folderOfImage
+                              type: string
+                              maxLength: 255
+                              x-kubernetes-validations:
+                                - rule: self.matches('^[-A-Za-z0-9_.+/]+$') && !self.contains('..')
+                                  message: write a folder inside the extension's image, without spaces, colons or two dots, such as postgis/lib
+                          dynamic_library_path:
+                            description: Folders of the image with PostgreSQL's modules. The default is /lib.
+                            type: array
+                            maxItems: 16
+                            items: *folderOfImage
+                          ld_library_path:
+                            description: Folders of the image with system libraries. They are appended to PostgreSQL's LD_LIBRARY_PATH.
+                            type: array
+                            maxItems: 16
+                            items: *folderOfImage
+                          bin_path:
+                            description: Folders of the image with programs. They are appended to PostgreSQL's PATH.
+                            type: array
+                            maxItems: 16
+                            items: *folderOfImage
+                          env:
+                            description: Environment variables of PostgreSQL.
+                            type: array
+                            maxItems: 16
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys: [name]
+                            items:
+                              type: object
+                              required: [name, value]
+                              properties:
+                                name:
+                                  description: Name of the variable. PATH, and names that begin with PG, LD_ or REDOUBT_, are reserved.
+                                  type: string
+                                  maxLength: 63
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$') && !self.matches('^(PG|LD_|REDOUBT_|PATH$)')
+                                      message: write a variable's name such as PROJ_DATA, which does not begin with PG, LD_ or REDOUBT_; for search paths, use bin_path and ld_library_path
+                                value:
+                                  description: Its value. ${image_root} stands for the folder in which the image is mounted.
+                                  type: string
+                                  maxLength: 1024
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^([$][$][{]|[$][{]image_root[}]|[^$]|[$][^{]|[$]$)*$')
+                                      message: the only placeholder is ${image_root}; write for example ${image_root}/share/proj, or $${ for a plain ${
                     parameters:
                       description: PostgreSQL parameters, as strings, numbers or booleans. Reloadable parameters are reloaded. A change to any other replaces the compute pods. If PostgreSQL rejects a change, the previous values stay in force and the condition ParametersValid gives the reason.
                       type: object
@@ -246,6 +327,9 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches('^(host|hostssl|hostnossl)[ \\t]+[^ \\t]+[ \\t]+[^ \\t]+[ \\t]+[^ \\t]+[ \\t]+[^\\n\\r]+$')
                             message: a line of spec.postgres.pgHBA is not type, database, user, address and method; write for example hostssl all reporting 10.0.0.0/8 scram-sha-256
+                  x-kubernetes-validations:
+                    - rule: "!has(self.extensions) || size(self.extensions) == 0 || self.version >= 18"
+                      message: spec.postgres.extensions needs PostgreSQL 18 or later, because 17 has no extension_control_path; write version 18, or remove the field and name an image with the extensions in spec.postgres.image (pgvector needs neither)
                 database:
                   description: The application's database, created with the cluster.
                   type: object
@@ -2090,6 +2174,12 @@ spec:
                 lastGoodAgentImage:
                   description: Image from which that pod's agent was copied.
                   type: string
+                extensions:
+                  description: The spec.postgres.extensions of the newest compute pod, as JSON.
+                  type: string
+                lastGoodExtensions:
+                  description: Those of the last compute pod that became ready.
+                  type: string
                 failedComputeImage:
                   description: Image from the spec that could not be pulled or lacks the PostgreSQL version. The cluster keeps using lastGoodComputeImage.
                   type: string
@@ -2510,6 +2600,7 @@ spec:
                         version: {description: The old version., type: integer, format: int32}
                         postgresImage: {description: The spec.postgres.image of the old version., type: string}
                         computeImage: {description: The spec.images.compute of the old version., type: string}
+                        extensions: {description: The spec.postgres.extensions of the old version as JSON., type: string}
                         nextXid: {description: First transaction ID of the new version., type: integer, format: int64}
                 gatewayVolume:
                   description: The volume before the first major upgrade, whose identity the gateways keep. Absent if it is the current one.

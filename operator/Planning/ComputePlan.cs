@@ -5,6 +5,7 @@ using Redoubt.Control.Replicas;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Disruptions;
+using Redoubt.Operator.Planning.Extensions;
 using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Gateways;
 using Redoubt.Operator.Planning.Resizing;
@@ -36,8 +37,11 @@ internal static class ComputePlan
     public static void Plan(PlanDraft draft)
     {
         draft.ComputeGeneration = Newest(draft);
-        var images = ImageFallback.Choose(draft);
         draft.ChosenComputeImages = draft.OldComputeImages;
+        if (ExtensionPlan.Admit(draft, ImageFallback.Choose(draft)) is not { } images)
+        {
+            return;
+        }
 
         draft.NextCompute = Build(draft, draft.ComputeGeneration + 1, images);
         new CpuResizePlan(draft, images, draft.NextCompute).Plan();

@@ -112,6 +112,9 @@ public static class Names
     /// <summary>Role of a pod that holds the place of a storage pod of the upgraded volume.</summary>
     public const string Reserve = "reserve";
 
+    /// <summary>Role of the pod that tries extension images out.</summary>
+    public const string ExtensionCheck = "extensions";
+
     /// <summary>Container that brings the agent to an image that somebody else has built.</summary>
     public const string Agent = "agent";
 

@@ -22,6 +22,7 @@ public static class Phases
         ["CopySlow"] = "slow copy",
         ["CrashLoop"] = "crash loop",
         ["DeclarationFailed"] = "databases",
+        [Extensions.ExtensionPlan.Unavailable] = "extensions",
         ["FollowBehind"] = "archive",
         ["FollowSuperseded"] = "archive",
         [PeerPlan.Diverged] = "peer",

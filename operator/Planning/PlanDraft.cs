@@ -64,7 +64,7 @@ public sealed class PlanDraft
         Replicas = [.. snapshot.Pods.Where(p => p.Role() == Names.Replica).OrderBy(p => Names.ComputeGeneration(Name, p.Metadata.Name))];
         Gateways = [.. snapshot.Pods.Where(p => p.Role() == Names.Gateway)];
 
-        LastGoodComputeImages = ComputeImages.From(OldStatus.LastGoodComputeImage, OldStatus.LastGoodAgentImage);
+        LastGoodComputeImages = ComputeImages.LastGood(OldStatus);
 
         // A volume that exists knows its id; so a cluster that takes up retained volumes goes on with theirs.
         VolumeId = Cluster.Status?.VolumeId
@@ -156,7 +156,7 @@ public sealed class PlanDraft
     public ComputeImages ComputeImages => ComputeImages.Wanted(Spec, Snapshot.Options);
 
     /// <summary>What the newest one is made from, by the old status.</summary>
-    public ComputeImages? OldComputeImages => ComputeImages.From(OldStatus.ComputeImage, OldStatus.AgentImage);
+    public ComputeImages? OldComputeImages => ComputeImages.Newest(OldStatus);
 
     /// <summary>Whether the volume was ever opened by a writer.</summary>
     public bool WasOpened => OldStatus.Epoch is > 0;

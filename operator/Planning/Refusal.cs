@@ -23,7 +23,8 @@ public sealed record Refusal(StepSubject Subject, int Times, KubeApiException Er
 
     /// <summary>What no pod can be without.</summary>
     private bool PodsNeedIt => IsAboutPods
-        ? Subject.Name is not (Names.Replica or Names.PointInTime or Names.Gateway or Names.Upgrade or Names.Reserve or Names.Successor)
+        ? Subject.Name is not (Names.Replica or Names.PointInTime or Names.Gateway or Names.Upgrade or Names.Reserve or Names.Successor
+            or Names.ExtensionCheck)
         : Subject == StepSubject.Promotion
             || new[] { ResourceType.Claims, ResourceType.ServiceAccounts, ResourceType.Secrets, ResourceType.ConfigMaps }.Any(Subject.Writes);
 

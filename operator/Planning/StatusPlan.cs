@@ -144,6 +144,8 @@ internal static class StatusPlan
             AgentImage = draft.ChosenComputeImages?.Agent,
             LastGoodComputeImage = draft.LastGoodComputeImages?.Postgres,
             LastGoodAgentImage = draft.LastGoodComputeImages?.Agent,
+            Extensions = draft.ChosenComputeImages?.Extensions,
+            LastGoodExtensions = draft.LastGoodComputeImages?.Extensions,
             FailedComputeImage = draft.FailedComputeImage,
             LastRestart = restart,
             StorageSize = LargestSize(draft),
@@ -259,7 +261,8 @@ internal static class StatusPlan
     {
         // The next image may have the extension or library that this primary lacks.
         bool getsImage = draft.Snapshot.WantedVersion > draft.Spec.Postgres.Version
-            || (draft is { FailedComputeImage: null, ChosenComputeImages: { } runs } && runs.Postgres != draft.ComputeImages.Postgres);
+            || (draft is { FailedComputeImage: null, ChosenComputeImages: { } runs }
+                && (runs.Postgres != draft.ComputeImages.Postgres || runs.Extensions != draft.ComputeImages.Extensions));
         if (rejected is { Count: > 0 })
         {
             // Without a set that was accepted before, the primary waits for one.

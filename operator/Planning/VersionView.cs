@@ -1,5 +1,6 @@
 using k8s;
 using k8s.Models;
+using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 
@@ -30,14 +31,15 @@ internal static class VersionView
         var seen = KubernetesJson.Deserialize<DatabaseCluster>(KubernetesJson.Serialize(cluster));
         var (spec, status) = (seen.Spec, seen.Status);
         spec.Postgres.Version = has;
-        if ((ComputeImages.From(status?.LastGoodComputeImage, status?.LastGoodAgentImage)
-            ?? ComputeImages.From(status?.ComputeImage, status?.AgentImage)) is { } ran)
+        spec.Postgres.Extensions = null;
+        if ((ComputeImages.LastGood(status) ?? ComputeImages.Newest(status)) is { } ran)
         {
             // A cluster on the default image goes on following the operator's releases.
             string own = ran.Agent ?? ran.Postgres;
             bool isDefault = options.ComputeImages.TryGetValue(has, out string? usual)
                 && (own == usual || (spec.Images.Compute is null && Repository(own) == Repository(usual)));
             (spec.Postgres.Image, spec.Images.Compute) = (ran.Agent is null ? null : ran.Postgres, isDefault ? null : own);
+            spec.Postgres.Extensions = ExtensionImages.Parse(ran.Extensions);
         }
 
         return seen;
@@ -50,6 +52,7 @@ internal static class VersionView
         var (spec, wanted) = (cluster.Spec, draft.Snapshot.WantedSpec ?? draft.Spec);
         (spec.Postgres.Version, spec.Postgres.Image) = (wanted.Postgres.Version, wanted.Postgres.Image);
         spec.Images.Compute = wanted.Images.Compute;
+        spec.Postgres.Extensions = wanted.Postgres.Extensions;
         return cluster;
     }
 
@@ -57,6 +60,12 @@ internal static class VersionView
     public static string? AgainstImage(PlanDraft draft)
     {
         var (wanted, runs) = (draft.Snapshot.WantedSpec!, draft.Spec);
+        if (wanted.Postgres.Version < runs.Postgres.Version && ExtensionOfNewerVersion(draft, wanted) is { } extension)
+        {
+            return $"spec.postgres.extensions has {extension}, the image for PostgreSQL {runs.Postgres.Version}; "
+                + $"set it to one for PostgreSQL {wanted.Postgres.Version}";
+        }
+
         string? field = wanted.Postgres.Image is { } given ? given == draft.ComputeImages.Postgres ? "spec.postgres.image" : null
             : wanted.Images.Compute == draft.ComputeImages.Postgres ? "spec.images.compute" : null;
 
@@ -66,6 +75,12 @@ internal static class VersionView
         return field is null || mayHaveBoth ? null
             : $"{field} is the image of PostgreSQL {runs.Postgres.Version}; set it to one with PostgreSQL {wanted.Postgres.Version}";
     }
+
+    /// <summary>No job tries a rollback out. An image that the old version ran with too is known to have both versions.</summary>
+    private static string? ExtensionOfNewerVersion(PlanDraft draft, DatabaseClusterSpec wanted) =>
+        (wanted.Postgres.Extensions ?? []).Select(extension => extension.Image.Reference)
+            .Intersect(ExtensionImages.References(draft.ComputeImages.Extensions))
+            .Except(ExtensionImages.References(draft.Upgrade?.Rollback?.Extensions)).FirstOrDefault();
 
     private static string Repository(string image)
     {

@@ -86,6 +86,8 @@ internal static class VolumeChange
             var images = ComputeImages.Wanted(draft.Snapshot.WantedSpec!, draft.Snapshot.Options);
             (status.ComputeImage, status.AgentImage, status.FailedComputeImage) = (images.Postgres, images.Agent, null);
             (status.LastGoodComputeImage, status.LastGoodAgentImage) = (images.Postgres, images.Agent);
+            status.Extensions = images.Extensions;
+            status.LastGoodExtensions = images.Extensions;
         }
 
         return status;

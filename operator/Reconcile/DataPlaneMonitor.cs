@@ -172,7 +172,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     public void Dispose() => parallel.Dispose();
 
     /// <summary>A gateway matters while its Service could lead to it, or is kept from that.</summary>
-    private static bool IsAsked(V1Pod pod) => pod.Role() == Names.Gateway ? pod.IsReady() || pod.IsWithdrawn() : pod.Role() is not (Names.Restore or Names.Reserve);
+    private static bool IsAsked(V1Pod pod) => pod.Role() == Names.Gateway ? pod.IsReady() || pod.IsWithdrawn() : pod.Role() is not (Names.Restore or Names.Reserve or Names.ExtensionCheck);
 
     /// <summary>Notes the silent nodes.</summary>
     /// <returns>By node, when a pod there last began to fail. Its neighbours are asked at once, however rarely they are otherwise.</returns>

@@ -30,6 +30,7 @@ internal static class DurableStatus
         PostgresVersion = status.PostgresVersion,
         LastGoodComputeImage = status.LastGoodComputeImage,
         LastGoodAgentImage = status.LastGoodAgentImage,
+        LastGoodExtensions = status.LastGoodExtensions,
         Restore = status.Restore,
         RestoredTo = status.RestoredTo,
         GatewayVolume = status.GatewayVolume,

@@ -116,7 +116,7 @@ public static class BranchBuilder
         string secret = BranchNames.VolumeSecret(name, volume);
         spec.Volumes =
         [
-            .. spec.Volumes.Where(v => v.EmptyDir is not null || v.DownwardAPI is not null),
+            .. spec.Volumes.Where(v => v.EmptyDir is not null || v.DownwardAPI is not null || v.Image is not null),
             PodParts.SecretFiles(
                 "config", secret, PostgresConfigBuilder.ParametersKey, PostgresConfigBuilder.HbaKey, PostgresConfigBuilder.CacheSizeKey,
                 PostgresConfigBuilder.GatewayKey, ScriptsKey),

@@ -104,8 +104,7 @@ internal static class BranchPodPlan
 
     /// <summary>The images that last served the cluster, so that a branch follows an upgrade only after it has worked.</summary>
     private static ComputeImages ClusterImages(BranchDraft draft) =>
-        ComputeImages.From(draft.Cluster.Status?.LastGoodComputeImage, draft.Cluster.Status?.LastGoodAgentImage)
-            ?? ComputeImages.Wanted(draft.Cluster.Spec, draft.View.Options);
+        ComputeImages.LastGood(draft.Cluster.Status) ?? ComputeImages.Wanted(draft.Cluster.Spec, draft.View.Options);
 
     private static V1Pod Build(BranchDraft draft, DatabaseCluster cluster, long generation) => BranchBuilder.Pod(
         draft.Branch, cluster, draft.View.Options.RunAsUser, generation, draft.Status.VolumeId!,

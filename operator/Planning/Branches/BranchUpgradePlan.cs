@@ -58,6 +58,9 @@ internal static class BranchUpgradePlan
                 $"Redoubt does not run PostgreSQL {version}: write {draft.View.Options.ComputeImages.Keys.Max()} in spec.postgresVersion",
             _ when draft.Spec.PostgresImage is null && (cluster.Postgres.Image ?? cluster.Images.Compute) is not null =>
                 $"{draft.Spec.Cluster} has an image of its own: write one with PostgreSQL {version} in spec.postgresImage",
+            _ when draft.Spec.PostgresImage is null && cluster.Postgres.Extensions is [_, ..] =>
+                $"The extension images of {draft.Spec.Cluster} are for PostgreSQL {parent}: "
+                + $"write an image with PostgreSQL {version} and these extensions in spec.postgresImage",
             _ => null,
         };
     }
@@ -77,7 +80,7 @@ internal static class BranchUpgradePlan
         {
             int from = draft.Cluster.Spec.Postgres.Version;
             var environment = new UpgradeEnvironment { OldBin = OldPrograms.Bin(from), CharIsSigned = draft.View.CharIsSigned };
-            OldPrograms.AddTo(pod, cluster, from, old.Postgres, environment);
+            OldPrograms.AddTo(pod, cluster, from, old, environment);
         }
     }
 

@@ -46,6 +46,7 @@ public static class ComputePodBuilder
         }
 
         var followedKeys = ObjectStoreParts.FollowedKeys(cluster).ToList();
+        var extensions = new ExtensionVolumes(images.Extensions);
 
         return PodParts.Hashed(cluster, new V1Pod
         {
@@ -88,6 +89,7 @@ public static class ComputePodBuilder
                             PodParts.Mount("shm", "/dev/shm"),
                             .. followedKeys.Select(v => PodParts.Mount(v.Name, ObjectStoreParts.SourceFolder, readOnly: true)),
                             .. images.Agent is null ? Array.Empty<V1VolumeMount>() : [PodParts.Mount(AgentVolume, AgentFolder, readOnly: true)],
+                            .. extensions.Mounts,
                         ],
                     },
                 ],
@@ -117,6 +119,7 @@ public static class ComputePodBuilder
                     PodParts.Scratch("shm", medium: "Memory"), // parallel queries share memory there; the runtime's own is 64 MiB
                     .. followedKeys,
                     .. images.Agent is null ? Array.Empty<V1Volume>() : [PodParts.Scratch(AgentVolume)],
+                    .. extensions.Volumes,
                 ],
             },
         }, spec.Compute.PodTemplate);
@@ -151,6 +154,7 @@ public static class ComputePodBuilder
             // Where it is in an image that somebody else has built, agent.sh finds out.
             PgBin = images.Agent is null ? $"/usr/lib/postgresql/{spec.Postgres.Version}/bin" : null,
             Shim = AgentFolder + "/pgshim.so",
+            Extensions = images.Extensions,
             Port = Ports.Postgres,
             ListenAddresses = "$(POD_IP),127.0.0.1",
             ParametersFile = "/etc/redoubt/postgres/" + PostgresConfigBuilder.ParametersKey,

@@ -103,7 +103,7 @@ public static class HistoryPodBuilder
     }
 
     /// <summary>Independent of the cluster's size. A quota may demand a CPU limit, so the pod gets one if the computes do.</summary>
-    private static ContainerResources Resources(ContainerResources? compute)
+    internal static ContainerResources Resources(ContainerResources? compute)
     {
         var limits = new Dictionary<string, ResourceQuantity> { ["memory"] = new("1Gi"), ["ephemeral-storage"] = new("10Gi") };
         var cpu = new ResourceQuantity("100m");

@@ -1,6 +1,7 @@
 using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Environments;
+using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning.Builders;
@@ -21,9 +22,9 @@ internal static class OldPrograms
     public static string Bin(int version) => string.Create(CultureInfo.InvariantCulture, $"/usr/lib/postgresql/{version}/bin");
 
     /// <param name="pod">A pod of the new version.</param>
-    /// <param name="image">The image that PostgreSQL ran in with that version.</param>
+    /// <param name="old">The images that PostgreSQL ran with in that version.</param>
     /// <param name="environment">The upgrade's variables, with <see cref="Bin"/> as the folder of the old programs.</param>
-    public static void AddTo(V1Pod pod, DatabaseCluster cluster, int version, string image, UpgradeEnvironment environment)
+    public static void AddTo(V1Pod pod, DatabaseCluster cluster, int version, ComputeImages old, UpgradeEnvironment environment)
     {
         var (spec, compute, images) = (pod.Spec, pod.Spec.Containers[0], ComputeImages.Of(pod));
         string major = version.ToString(CultureInfo.InvariantCulture);
@@ -41,20 +42,25 @@ internal static class OldPrograms
             copier with
             {
                 Name = Container,
-                Image = image,
+                Image = old.Postgres,
                 Command = ["/old/programs/agent.sh", "old", "/old"],
                 Env = [PodParts.Env(Variables.PgVersion, major)],
             },
         ];
-        spec.Volumes = [.. spec.Volumes, PodParts.Scratch(Programs), PodParts.Scratch(Share)];
+        var extensions = new ExtensionVolumes(old.Extensions, ExtensionImages.OldSuffix);
+        spec.Volumes = [.. spec.Volumes, PodParts.Scratch(Programs), PodParts.Scratch(Share), .. extensions.Volumes];
         compute.VolumeMounts =
         [
             .. compute.VolumeMounts, PodParts.Mount(Programs, $"/usr/lib/postgresql/{major}", readOnly: true),
-            PodParts.Mount(Share, $"/usr/share/postgresql/{major}", readOnly: true),
+            PodParts.Mount(Share, $"/usr/share/postgresql/{major}", readOnly: true), .. extensions.Mounts,
         ];
 
         // The script is the command even in Redoubt's own image, because it checks that both versions run.
         compute.Command = [Script];
         compute.Env = [.. compute.Env.Where(e => e.Name != Variables.PgBin), .. PodParts.Env(environment.ToVariables())];
+        if (old.Extensions is not null)
+        {
+            compute.Env.Add(PodParts.Env(Variables.UpgradeOldExtensions, old.Extensions));
+        }
     }
 }

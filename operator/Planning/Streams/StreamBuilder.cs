@@ -93,8 +93,7 @@ internal sealed class StreamBuilder
         var status = _view.Cluster!.Status!;
 
         // The reader gets a new image only after that image has worked for the primary.
-        var images = ComputeImages.From(status.LastGoodComputeImage, status.LastGoodAgentImage)
-            ?? ComputeImages.Wanted(_cluster.Spec, _view.Options);
+        var images = ComputeImages.LastGood(status) ?? ComputeImages.Wanted(_cluster.Spec, _view.Options);
         var pod = ComputePodBuilder.Build(_cluster, _view.Options.RunAsUser, generation, status.VolumeId!, images, isReplica: true);
         var spec = pod.Spec;
         pod.Metadata = Metadata(StreamNames.Pod(_stream.Name(), generation));

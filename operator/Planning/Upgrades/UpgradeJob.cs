@@ -148,7 +148,7 @@ internal static class UpgradeJob
         container.Env.Add(PodParts.Env(Variables.Branch, BranchName(volume)));
 
         int from = draft.Spec.Postgres.Version;
-        OldPrograms.AddTo(pod, cluster, from, (draft.LastGoodComputeImages ?? draft.ComputeImages).Postgres, new UpgradeEnvironment
+        OldPrograms.AddTo(pod, cluster, from, draft.LastGoodComputeImages ?? draft.ComputeImages, new UpgradeEnvironment
         {
             OldBin = OldPrograms.Bin(from),
             Only = true,

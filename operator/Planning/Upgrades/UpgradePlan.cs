@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using k8s.Models;
+using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Upgrades;
 using Redoubt.Operator.Planning.Adoption;
@@ -34,7 +35,8 @@ internal sealed class UpgradePlan(PlanDraft draft)
 
     private string Request => PodParts.Hash(string.Create(
         CultureInfo.InvariantCulture,
-        $"{Wanted} {draft.Snapshot.WantedSpec?.Postgres.Image} {draft.Snapshot.WantedSpec?.Images.Compute} {Consent?.Attempt}"));
+        $"{Wanted} {draft.Snapshot.WantedSpec?.Postgres.Image} {draft.Snapshot.WantedSpec?.Images.Compute} {Consent?.Attempt}")
+        + ExtensionImages.ToJson(draft.Snapshot.WantedSpec?.Postgres.Extensions));
 
     private string Branch => Status.BranchVolumeId!;
 

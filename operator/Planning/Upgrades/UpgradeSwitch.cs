@@ -42,6 +42,7 @@ internal static class UpgradeSwitch
                 Version = draft.Spec.Postgres.Version,
                 PostgresImage = draft.Spec.Postgres.Image,
                 ComputeImage = draft.Spec.Images.Compute,
+                Extensions = draft.ComputeImages.Extensions,
                 NextXid = report.NextXid,
             },
         };

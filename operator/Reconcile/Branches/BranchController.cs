@@ -70,7 +70,7 @@ internal sealed class BranchController(
         cluster?.Metadata.Uid, cluster?.Metadata.Generation, cluster?.Metadata.DeletionTimestamp, InventoryPlan.Losses(cluster),
         cluster is null ? null : OperatorClaim.On(cluster)?.Operator, cluster?.Status?.VolumeId, cluster?.Status?.Restoring is null,
         cluster?.Status?.LastGoodComputeImage, cluster?.Status?.LastGoodAgentImage, cluster?.Status?.Restore?.Copied,
-        cluster?.Status?.Gateway?.StoragePool);
+        cluster?.Status?.LastGoodExtensions, cluster?.Status?.Gateway?.StoragePool);
 
     private void OnSecret(V1Secret? old, V1Secret? now)
     {

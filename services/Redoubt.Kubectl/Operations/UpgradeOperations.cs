@@ -165,6 +165,9 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
     private VersionChoice Choose(int version, string? image) => (image, _running) switch
     {
         (null, _) when cluster.Spec.Postgres.Version == version => VersionChoice.Of(cluster.Spec),
+        (_, { Extensions: not null }) => throw new CliException(
+            $"The extension images of {_name} are for PostgreSQL {_running.Version}",
+            "change spec.postgres.version and spec.postgres.extensions together in its manifest."),
         (null, { PostgresImage: null, ComputeImage: null }) => _running with { Version = version },
         (null, _) => throw new CliException($"{_name} runs an image of its own", $"write --image with one that has PostgreSQL {version}."),
         (_, { PostgresImage: null, ComputeImage: not null }) => new(version, null, image),

@@ -2,21 +2,27 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json.Nodes;
 using k8s.Models;
+using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 
 namespace Redoubt.Kubectl.Operations;
 
-/// <summary>The fields that change together: <c>spec.postgres.version</c>, <c>.image</c> and <c>spec.images.compute</c>.</summary>
-internal sealed record VersionChoice(int Version, string? PostgresImage, string? ComputeImage)
+/// <summary>
+/// The fields that change together: <c>spec.postgres.version</c>, <c>.image</c>, <c>.extensions</c> and <c>spec.images.compute</c>.
+/// </summary>
+/// <param name="Extensions">As <see cref="ExtensionImages"/> writes them.</param>
+internal sealed record VersionChoice(int Version, string? PostgresImage, string? ComputeImage, string? Extensions = null)
 {
-    public static VersionChoice Of(DatabaseClusterSpec spec) => new(spec.Postgres.Version, spec.Postgres.Image, spec.Images.Compute);
+    public static VersionChoice Of(DatabaseClusterSpec spec) =>
+        new(spec.Postgres.Version, spec.Postgres.Image, spec.Images.Compute, ExtensionImages.ToJson(spec.Postgres.Extensions));
 
     /// <summary>What the cluster runs, which is not what its spec says while an upgrade is pending.</summary>
     public static VersionChoice Running(DatabaseCluster cluster) =>
         cluster.Status is not { PostgresVersion: { } version } status || version == cluster.Spec.Postgres.Version ? Of(cluster.Spec) : new(
             version, status.LastGoodAgentImage is null ? null : status.LastGoodComputeImage,
-            cluster.Spec.Images.Compute is null ? null : status.LastGoodAgentImage ?? status.LastGoodComputeImage);
+            cluster.Spec.Images.Compute is null ? null : status.LastGoodAgentImage ?? status.LastGoodComputeImage,
+            status.LastGoodExtensions);
 
     /// <summary>The version and images of a branch's data.</summary>
     public static VersionChoice Of(DatabaseCluster cluster, DatabaseBranch branch) =>
@@ -39,19 +45,29 @@ internal sealed record VersionChoice(int Version, string? PostgresImage, string?
         return version switch
         {
             _ when version is null || version == running.Version => running,
-            _ when version == rollback?.Version => new(rollback.Version, rollback.PostgresImage, rollback.ComputeImage),
+            _ when version == rollback?.Version =>
+                new(rollback.Version, rollback.PostgresImage, rollback.ComputeImage, rollback.Extensions),
             _ when version == cluster.Spec.Postgres.Version => Of(cluster.Spec),
-            _ => running is { PostgresImage: null, ComputeImage: null } ? running with { Version = version.Value } : null,
+            _ when running is { PostgresImage: null, ComputeImage: null, Extensions: null } => running with { Version = version.Value },
+            _ => null,
         };
     }
 
-    public void ApplyTo(DatabaseClusterSpec spec) =>
+    public void ApplyTo(DatabaseClusterSpec spec)
+    {
         (spec.Postgres.Version, spec.Postgres.Image, spec.Images.Compute) = (Version, PostgresImage, ComputeImage);
+        spec.Postgres.Extensions = ExtensionImages.Parse(Extensions);
+    }
 
     /// <summary>The <c>spec</c> of a merge patch.</summary>
     public JsonObject Patch() => new()
     {
-        ["postgres"] = new JsonObject { ["version"] = Version, ["image"] = PostgresImage },
+        ["postgres"] = new JsonObject
+        {
+            ["version"] = Version,
+            ["image"] = PostgresImage,
+            ["extensions"] = Extensions is null ? null : JsonNode.Parse(Extensions),
+        },
         ["images"] = new JsonObject { ["compute"] = ComputeImage },
     };
 

@@ -19,6 +19,7 @@ internal static class KubernetesOnly
     {
         ["spec.restoreTo"] = "./redoubt restore --in-place",
         ["spec.upgrade"] = "./redoubt upgrade",
+        ["spec.postgres.extensions"] = "install them into the PostgreSQL of ./redoubt bindir",
         ["spec.bootstrap.import"] = "./redoubt import start",
         ["spec.export"] = "./redoubt export",
         ["spec.promote"] = "./redoubt promote",

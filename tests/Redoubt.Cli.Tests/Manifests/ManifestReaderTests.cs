@@ -48,6 +48,13 @@ public sealed class ManifestReaderTests : IDisposable
             KubernetesOnly.In(examples.Single(example => example.Others.Contains("SnapshotSchedule shop-nightly"))));
     }
 
+    [Fact]
+    public void Extension_images_are_named_as_not_applied() => Assert.EndsWith(
+        ": spec.postgres.extensions (here: install them into the PostgreSQL of ./redoubt bindir).",
+        KubernetesOnly.In(Read(
+            "{postgres: {version: 18, extensions: [{name: a, image: {reference: 'a:1'}, ld_library_path: [system], "
+            + "env: [{name: A, value: '${image_root}/a'}]}]}}")));
+
     [Theory]
     [InlineData("verify: '@daily'", "spec.objectStore.verify (here: ./redoubt archive check --restore)")]
     [InlineData("caSecretName: ca", null)]
