@@ -104,23 +104,25 @@ spec:
                   message: spec.postgresVersion and spec.postgresImage apply only to a new or reset branch; write a new value into spec.reset in the same change, which discards the branch's data
                 - rule: '!self.deleteOnExpiry || has(self.expiresAfter)'
                   message: spec.deleteOnExpiry has no effect on a branch that never expires; write spec.expiresAfter, or remove deleteOnExpiry
+                - rule: "!self.cluster.contains('/') || !has(self.backup) || !self.backup"
+                  message: spec.backup writes with the cluster's keys into its archive, which a branch with spec.cluster NAMESPACE/NAME may not do; remove spec.backup, and use pg_dump
               properties:
                 cluster:
-                  description: Name of the DatabaseCluster, in the same namespace. It needs spec.gateway. Immutable.
+                  description: The DatabaseCluster, as NAME or NAMESPACE/NAME. It needs spec.gateway, and for a branch in another namespace spec.branches. Immutable.
                   type: string
-                  maxLength: 40
+                  maxLength: 104
                   x-kubernetes-validations:
-                    - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
-                      message: write the name of a DatabaseCluster, in lower-case letters, digits and dashes
+                    - rule: self.matches(r'^([a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?/)?[a-z]([-a-z0-9]{0,38}[a-z0-9])?$')
+                      message: write the name of a DatabaseCluster, in lower-case letters, digits and dashes, such as shop or production/shop
                 parent:
-                  description: Name of the DatabaseBranch to start from, of the same cluster. Defaults to the cluster itself. The parent can be deleted or reset later. Immutable.
+                  description: Name of the DatabaseBranch to start from, of the same cluster and in the same namespace. Defaults to the cluster itself. The parent can be deleted or reset later. Immutable.
                   type: string
                   maxLength: 40
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                       message: write lower-case letters and digits, with dashes only between them
                 snapshot:
-                  description: Name of the DatabaseSnapshot to start from. Immutable.
+                  description: Name of the DatabaseSnapshot to start from, in the cluster's namespace. Immutable.
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -338,6 +340,7 @@ spec:
                 scriptError: {description: Why a script has failed., type: string}
                 refusal: {description: What the gateway tells clients while the branch cannot be served., type: string}
                 pod: {description: Name of the branch's pod while it has one., type: string}
+                wakeRequest: {description: The last value of the annotation redoubt.dev/wake that was handled., type: string}
                 computeGeneration: {description: Number of the newest pod., type: integer, format: int64}
                 backup:
                   description: The backup of the branch's volume. It is refreshed every minute.

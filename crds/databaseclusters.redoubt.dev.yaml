@@ -83,6 +83,10 @@ spec:
               message: a gateway cannot apply PostgreSQL's ciphers and curves; remove those ssl_ parameters, or spec.gateway and spec.sleepAfter
             - rule: '((has(oldSelf.spec.gateway) || has(oldSelf.spec.sleepAfter)) && has(oldSelf.spec.postgres.parameters) && (has(oldSelf.spec.postgres.parameters.ssl_ciphers) || has(oldSelf.spec.postgres.parameters.ssl_tls13_ciphers) || has(oldSelf.spec.postgres.parameters.ssl_ecdh_curve) || has(oldSelf.spec.postgres.parameters.ssl_groups) || has(oldSelf.spec.postgres.parameters.ssl_dh_params_file))) || !((has(self.spec.gateway) || has(self.spec.sleepAfter)) && has(self.spec.postgres.parameters) && (has(self.spec.postgres.parameters.ssl_ciphers) || has(self.spec.postgres.parameters.ssl_tls13_ciphers) || has(self.spec.postgres.parameters.ssl_ecdh_curve) || has(self.spec.postgres.parameters.ssl_groups) || has(self.spec.postgres.parameters.ssl_dh_params_file)))'
               message: a gateway cannot apply PostgreSQL's ciphers and curves; remove those ssl_ parameters, or spec.gateway and spec.sleepAfter
+            - rule: '!has(self.spec.branches) || !has(self.spec.postgres.pgHBA) || self.spec.postgres.pgHBA.all(line, !line.matches("[^-a-z0-9_.](md5([^-a-z0-9_.]|$)|ldapbindpasswd|radiussecret)"))'
+              message: branches in other namespaces can read spec.postgres.pgHBA and every password hash, and with md5 a hash opens the cluster; write scram-sha-256 for md5 and remove lines with ldapbindpasswd or radiussecrets, or remove spec.branches
+            - rule: '!has(self.spec.branches) || !has(self.spec.postgres.pgHBA) || has(self.spec.tls.clientCASecretName) || self.spec.postgres.pgHBA.all(line, !line.matches("[^-a-z0-9_.](cert([^-a-z0-9_.]|$)|clientcert)"))'
+              message: spec.postgres.pgHBA accepts client certificates of the cluster's own CA, and branches in other namespaces get one; write a CA of your own into spec.tls.clientCASecretName, or remove spec.branches
             - rule: '!has(self.spec.retention) || has(self.spec.objectStore)'
               message: spec.retention says how long an archive is kept, and there is none; write spec.objectStore, or remove retention
             - rule: '!has(self.spec.bootstrap.restore) || !has(self.spec.bootstrap.restore.follow) || !self.spec.bootstrap.restore.follow || has(self.spec.promote) || has(self.spec.peer) || !has(self.spec.sleepAfter)'
@@ -914,6 +918,50 @@ spec:
                       description: Reads that go to replicas. Primary, the default, sends none. ReadOnly sends read-only transactions of one request, or with redoubt.replica_transactions of several. Auto also sends single statements that only read. A read sees every earlier commit. A change restarts nothing.
                       type: string
                       enum: [Primary, ReadOnly, Auto]
+                branches:
+                  description: Other namespaces that may have DatabaseBranches of this cluster. Each can read all of its data, unmasked, and uses its storage. Removing one closes its branches and keeps their data. By default there is none.
+                  type: object
+                  x-kubernetes-validations:
+                    - rule: has(self.namespaces) || has(self.namespaceSelector)
+                      message: "spec.branches allows no namespace; write for example namespaces: [previews], or remove it"
+                  properties:
+                    namespaces:
+                      description: Names of the namespaces.
+                      type: array
+                      maxItems: 1000
+                      x-kubernetes-list-type: set
+                      items:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: write the name of a namespace, such as previews; spec.branches.namespaceSelector selects many
+                    namespaceSelector:
+                      description: Selects further namespaces by their labels. Whoever may label a namespace can then allow it.
+                      type: object
+                      x-kubernetes-validations:
+                        # A misspelt field is dropped, and an empty selector would match every namespace.
+                        - rule: (has(self.matchLabels) && size(self.matchLabels) > 0) || (has(self.matchExpressions) && size(self.matchExpressions) > 0)
+                          message: "an empty spec.branches.namespaceSelector would open the data to every namespace; write for example matchLabels: {team: shop}"
+                      properties:
+                        matchLabels:
+                          description: Labels that a namespace must have.
+                          type: object
+                          additionalProperties: {type: string}
+                        matchExpressions:
+                          description: Requirements that its labels must meet.
+                          type: array
+                          maxItems: 32
+                          items:
+                            type: object
+                            required: [key, operator]
+                            x-kubernetes-validations:
+                              - rule: (self.operator == 'In' || self.operator == 'NotIn') == (has(self.values) && size(self.values) > 0)
+                                message: "write values with the operators In and NotIn, and with no other, such as {key: team, operator: In, values: [shop]}"
+                            properties:
+                              key: {description: Key of the label., type: string}
+                              operator: {description: How the label relates to the values., type: string, enum: [In, NotIn, Exists, DoesNotExist]}
+                              values: {description: Values for In and NotIn., type: array, items: {type: string}}
                 sleepAfter:
                   description: How long the primary is idle before PostgreSQL stops, such as 5m. A client of the gateway wakes it. Implies spec.gateway. By default, the primary sleeps only on request.
                   type: string

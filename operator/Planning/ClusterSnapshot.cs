@@ -39,6 +39,12 @@ public sealed record ClusterSnapshot
     /// <summary>The cluster's own branches.</summary>
     public IReadOnlyList<DatabaseBranch> Branches { get; init; } = [];
 
+    /// <summary>The branches with data whose namespace <c>spec.branches</c> no longer allows.</summary>
+    public IReadOnlyList<DatabaseBranch> WithdrawnBranches { get; init; } = [];
+
+    /// <summary>The pods of its branches in other namespaces, for network policies.</summary>
+    public IReadOnlyList<V1NetworkPolicyPeer> BranchPeers { get; init; } = [];
+
     /// <summary>False until the branches have been listed: <see cref="Branches"/> and <see cref="SourceBranch"/> may lack some.</summary>
     public bool KnowsBranches { get; init; } = true;
 

@@ -37,6 +37,7 @@ public static class Phases
         [InventoryPlan.Lost] = "data lost",
         ["LimitRange"] = "limits",
         ["NameTaken"] = "name taken",
+        ["NamespaceNotWatched"] = "namespace",
         ["NamespaceTerminating"] = "namespace",
         ["NodeLost"] = "node",
         ["NodeNotReady"] = "node",

@@ -182,7 +182,15 @@ internal static class RestorePlan
     private static void TakeBranch(PlanDraft draft, string name)
     {
         var (branch, source) = (draft.Snapshot.SourceBranch, draft.Snapshot.SourceCluster);
-        if (branch is null || source is null)
+        if (branch?.IsCrossNamespace() == true)
+        {
+            draft.Problems.Add(new Problem(
+                Failed,
+                $"DatabaseBranch {name} cannot be detached, because its cluster is in another namespace, whose certificates that needs: "
+                + "remove spec.bootstrap.branch, and copy the data with pg_dump",
+                Blocks: true));
+        }
+        else if (branch is null || source is null)
         {
             draft.Problems.Add(new Problem(
                 Failed,

@@ -77,7 +77,9 @@ public sealed class ClusterReconciler(
             SourceCluster = SourceOf(cluster, source, branch),
             SourceBranch = branch,
             KnowsBranches = knowsBranches,
-            Branches = caches.Branches.OwnedBy(key),
+            Branches = caches.BranchAccess.Of(key),
+            WithdrawnBranches = caches.BranchAccess.Withdrawn(cluster),
+            BranchPeers = caches.BranchAccess.PeersOf(key),
             HadBranches = caches.ServiceAccounts.Get(key with { Name = BranchNames.Shared(key.Name) })?.Metadata.Label(Names.ClusterLabel) == key.Name,
             WasLogicalForUnlistedStreams = !caches.Streams.Synced.IsCompletedSuccessfully
                 && caches.ConfigMaps.Get(key with { Name = Names.PostgresConfig(key.Name) })?.Metadata.Annotation(StreamNames.LogicalAnnotation) is not null,
@@ -211,7 +213,7 @@ public sealed class ClusterReconciler(
     /// <summary>The cluster whose snapshot a new one begins with, as it was with that volume when it has another one since.</summary>
     private DatabaseCluster? SourceOf(DatabaseCluster cluster, DatabaseSnapshot? snapshot, DatabaseBranch? branch)
     {
-        if ((cluster.Status?.Restore?.Cluster ?? snapshot?.Spec.Cluster ?? branch?.Spec.Cluster) is not { } name)
+        if ((cluster.Status?.Restore?.Cluster ?? snapshot?.Spec.Cluster ?? branch?.ClusterReference()) is not { } name)
         {
             return null;
         }

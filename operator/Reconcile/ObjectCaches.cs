@@ -45,6 +45,7 @@ public sealed class ObjectCaches
         Namespaces = new Informer<V1Namespace>(api, null, null, _ => null, log, metrics);
         Volumes = new Informer<V1PersistentVolume>(api, null, null, _ => null, log, metrics);
         StorageClasses = new Informer<V1StorageClass>(api, null, null, _ => null, log, metrics);
+        BranchAccess = new(this);
 
         Informer<T> Children<T>()
             where T : class, IKubernetesObject<V1ObjectMeta> =>
@@ -122,6 +123,8 @@ public sealed class ObjectCaches
 
     internal SharedGateways SharedGateways { get; }
 
+    internal BranchAccess BranchAccess { get; }
+
     public IReadOnlyList<IInformer> All =>
         [Clusters, Pods, Claims, Secrets, ConfigMaps, Services, ServiceAccounts, DisruptionBudgets, NetworkPolicies, Nodes, StorageClasses];
 
@@ -139,6 +142,7 @@ public sealed class ObjectCaches
         };
         Orphans.Changed += clusterChanged;
         SharedGateways.Changed += clusterChanged;
+        BranchAccess.Changed += clusterChanged;
         AbsentReaders.OnRelease(this, clusterChanged);
         Hook(Clusters);
         Hook(Pods);
@@ -248,7 +252,7 @@ public sealed class ObjectCaches
     public static ObjectKey? DetachedFrom(DatabaseCluster? cluster) =>
         cluster is { Spec.Bootstrap.Branch: { } branch } && Names.StorageGeneration(cluster) == 1 ? new ObjectKey(cluster.Metadata.NamespaceProperty, branch.Name) : null;
 
-    public static ObjectKey ClusterOf(DatabaseBranch branch) => new(branch.Metadata.NamespaceProperty, branch.Spec.Cluster);
+    public static ObjectKey ClusterOf(DatabaseBranch branch) => new(branch.ClusterNamespace(), branch.ClusterName());
 
     /// <summary>The branch that a pod or a Secret belongs to; null: none.</summary>
     public static ObjectKey? BranchOf(IMetadata<V1ObjectMeta> value) =>

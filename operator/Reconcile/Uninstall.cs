@@ -74,9 +74,10 @@ public static class Uninstall
 
         if (force)
         {
-            await ReleaseAsync<DatabaseBranch>(api, clusters, b => b.Spec.Cluster);
-            await ReleaseAsync<DatabaseSnapshot>(api, clusters, s => s.Spec.Cluster);
-            await ReleaseAsync<ChangeStream>(api, clusters, s => s.Spec.Cluster);
+            var keys = clusters.Select(ObjectKey.Of).ToHashSet();
+            await ReleaseAsync<DatabaseBranch>(api, watchNamespace, b => keys.Contains(ObjectCaches.ClusterOf(b)));
+            await ReleaseAsync<DatabaseSnapshot>(api, watchNamespace, s => keys.Contains(new ObjectKey(s.Metadata.NamespaceProperty, s.Spec.Cluster)));
+            await ReleaseAsync<ChangeStream>(api, watchNamespace, s => keys.Contains(ObjectCaches.ClusterOf(s)));
         }
 
         int pools = await PoolUninstall.RunAsync(api, watchNamespace, selector, excluded, force ? claim : null, errors);
@@ -90,23 +91,27 @@ public static class Uninstall
         return 0;
     }
 
-    private static async Task ReleaseAsync<T>(KubeApi api, IReadOnlyList<DatabaseCluster> clusters, Func<T, string> clusterOf)
+    private static async Task ReleaseAsync<T>(KubeApi api, string? watchNamespace, Func<T, bool> isReleased)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        foreach (var namesakes in clusters.GroupBy(c => c.Metadata.NamespaceProperty, c => c.Metadata.Name))
+        try
         {
-            try
+            foreach (var value in (await api.ListAsync<T>(watchNamespace, null, CancellationToken.None)).Items.Where(isReleased))
             {
-                foreach (var value in (await api.ListAsync<T>(namesakes.Key, null, CancellationToken.None)).Items.Where(v => namesakes.Contains(clusterOf(v))))
+                var others = new JsonArray([.. (value.Metadata.Finalizers ?? []).Where(f => f != OwnerKind.Of(value).Finalizer).Select(f => (JsonNode)f)]);
+                try
                 {
-                    var others = new JsonArray([.. (value.Metadata.Finalizers ?? []).Where(f => f != OwnerKind.Of(value).Finalizer).Select(f => (JsonNode)f)]);
                     await api.PatchMetadataAsync(ResourceType.Of<T>(), ObjectKey.Of(value), new JsonObject { ["finalizers"] = others }, CancellationToken.None);
                 }
+                catch (KubeApiException e) when (e.IsNotFound)
+                {
+                    // It was deleted meanwhile.
+                }
             }
-            catch (KubeApiException e) when (e.IsNotFound)
-            {
-                // The kind is not installed.
-            }
+        }
+        catch (KubeApiException e) when (e.IsNotFound)
+        {
+            // The kind is not installed.
         }
     }
 }

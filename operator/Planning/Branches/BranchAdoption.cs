@@ -103,7 +103,7 @@ internal static class BranchAdoption
             return "which its DatabaseBranch adopts when it is applied again. Choose another name";
         }
 
-        if (!record.HasPast && stored.ParentName != (draft.Spec.Parent ?? ""))
+        if (!record.HasPast && stored.ParentName != (draft.Spec.Parent is { } parent ? draft.Branch.StoredNameOf(parent) : ""))
         {
             return "and it has another parent. Choose another name";
         }

@@ -24,6 +24,7 @@ public static class BranchBuilder
     public const string PrivateKey = "branch.key";
     public const string ServerCertificateKey = "server.crt";
     public const string ServerPrivateKey = "server.key";
+    public const string OptionsKey = "options";
 
     private const string ConfigFolder = "/etc/redoubt/postgres/";
 
@@ -34,7 +35,7 @@ public static class BranchBuilder
 
     public static V1ObjectMeta Metadata(DatabaseBranch branch, string name, string? volume = null)
     {
-        var metadata = Owners.OfDependent(branch, branch.Spec.Cluster, name, Names.Branch);
+        var metadata = Owners.OfDependent(branch, BranchNames.ClusterLabelOf(branch), name, Names.Branch);
         if (volume is not null)
         {
             metadata.Labels[Names.VolumeLabel] = volume;
@@ -47,9 +48,11 @@ public static class BranchBuilder
     public static V1Secret Credentials(DatabaseBranch branch, string name, V1Secret secret)
     {
         secret.Metadata = Metadata(branch, name);
-        secret.Data["options"] = Encoding.UTF8.GetBytes($"-c redoubt.branch={branch.Metadata.Name}");
+        secret.Data[OptionsKey] = Encoding.UTF8.GetBytes(Options(branch));
         return secret;
     }
+
+    public static string Options(DatabaseBranch branch) => $"-c redoubt.branch={branch.StoredName()}";
 
     /// <summary>The Secret of one volume. It begins with the scripts, and gets the rest when a pod needs it.</summary>
     public static V1Secret Files(DatabaseBranch branch, string volume, IReadOnlyDictionary<string, string> files) => new()
@@ -63,6 +66,11 @@ public static class BranchBuilder
     public static DatabaseCluster AsCluster(DatabaseBranch branch, DatabaseCluster cluster)
     {
         var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(cluster.Spec));
+        if (branch.IsCrossNamespace())
+        {
+            spec = CrossNamespaceBuilder.Inherited(spec);
+        }
+
         spec.Bootstrap = new BootstrapSpec();
         spec.Tls = new TlsSpec();
         spec.Compute.PodTemplate = null;
@@ -107,7 +115,7 @@ public static class BranchBuilder
         var (spec, container) = (pod.Spec, pod.Spec.Containers[0]);
         string name = branch.Metadata.Name;
         pod.Metadata = Metadata(branch, BranchNames.Pod(name, generation), volume);
-        spec.ServiceAccountName = BranchNames.Shared(cluster.Metadata.Name);
+        spec.ServiceAccountName = branch.IsCrossNamespace() ? CrossNamespaceBuilder.ServiceAccount : BranchNames.Shared(cluster.Name());
 
         // The pod neither preempts others, nor takes a place that the cluster's scheduling rules reserve for the cluster.
         (spec.PriorityClassName, spec.TopologySpreadConstraints) = (null, null);
@@ -133,7 +141,7 @@ public static class BranchBuilder
         container.Env =
         [
             .. container.Env.Where(e => !UnusedVariables.Contains(e.Name)),
-            PodParts.Env(Variables.Branch, name),
+            PodParts.Env(Variables.Branch, branch.StoredName()),
             PodParts.Env(Variables.CopyId, volume),
             PodParts.Env(Variables.BranchScriptsFile, ConfigFolder + ScriptsKey),
             PodParts.Env(Variables.GatewayFile, ConfigFolder + PostgresConfigBuilder.GatewayKey),

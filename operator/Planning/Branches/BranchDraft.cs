@@ -24,10 +24,9 @@ internal sealed class BranchDraft(BranchView view)
     /// <summary>Valid only in the parts of the plan that run while the cluster exists.</summary>
     public DatabaseCluster Cluster => view.Cluster!;
 
-    public DatabaseBranchStatus Old { get; } = view.Branch.Status ?? new DatabaseBranchStatus();
+    public DatabaseBranchStatus Old { get; } = VolumeProof.TrustedStatus(view.Branch);
 
-    public DatabaseBranchStatus Status { get; set; } =
-        (view.Branch.Status ?? new DatabaseBranchStatus()) with { Refusal = null, Pod = null };
+    public DatabaseBranchStatus Status { get; set; } = VolumeProof.TrustedStatus(view.Branch) with { Refusal = null, Pod = null };
 
     public List<PlanStep> Steps { get; } = [];
 
@@ -58,6 +57,10 @@ internal sealed class BranchDraft(BranchView view)
     public string ResetAdvice =>
         $"kubectl redoubt branch reset {Name} -n {Branch.Metadata.NamespaceProperty}, or a new value in spec.reset";
 
+    /// <summary>The cluster as the arguments of a kubectl command.</summary>
+    public string ClusterArguments =>
+        Branch.IsCrossNamespace() ? $"{Branch.ClusterName()} -n {Branch.ClusterNamespace()}" : Branch.ClusterName();
+
     public static string? Text(V1Secret? secret, string key) =>
         secret?.Data is { } data && data.TryGetValue(key, out byte[]? value) && value.Length > 0 ? Encoding.UTF8.GetString(value) : null;
 
@@ -66,8 +69,8 @@ internal sealed class BranchDraft(BranchView view)
     public V1Secret? VolumeSecret(string volume) => Secret(BranchNames.VolumeSecret(Name, volume));
 
     /// <summary>Whether a Secret with the branch's label has come from a backup, which drops owners.</summary>
-    public bool IsRestored(V1Secret secret) =>
-        secret.Metadata.OwnerReferences is null or [] && secret.Metadata.Label(BranchNames.ClusterLabel) == Spec.Cluster;
+    public bool IsRestored(V1Secret secret) => secret.Metadata.OwnerReferences is null or []
+        && secret.Metadata.Label(BranchNames.ClusterLabel) == BranchNames.ClusterLabelOf(Branch);
 
     public bool IsOwn(V1Secret secret) => Owners.Include(secret.Metadata, Branch) || (Old.CreatedAt is not null && IsRestored(secret));
 

@@ -14,15 +14,26 @@ public static class BranchHostPlan
     private const int MostNamed = 5;
 
     /// <summary>The gateways' routes: one for each branch that has a volume.</summary>
-    public static RouteList Routes(IEnumerable<DatabaseBranch> branches) => new(
-    [
-        .. branches.Where(b => b.Status?.VolumeId is not null)
-            .Select(b => new BranchRoute(b.Name(), b.Status!.VolumeId!) { Refusal = b.Status.Refusal }),
-    ]);
+    /// <remarks>
+    /// A gateway refuses the whole list if an id is malformed, the cluster's, or there twice. Another namespace can name any id, and a
+    /// restored copy of it names the original's. So a volume's route goes to the branch with the best proof.
+    /// </remarks>
+    public static RouteList Routes(DatabaseCluster? cluster, IEnumerable<DatabaseBranch> branches)
+    {
+        string?[] roots = [cluster?.Status?.VolumeId, cluster?.Status?.GatewayVolume?.VolumeId];
+        var routes =
+            from branch in branches
+            let volume = branch.Status?.VolumeId
+            where Guid.TryParseExact(volume, "D", out var id) && id.ToString("D") == volume && !roots.Contains(volume)
+            orderby branch.IsCrossNamespace(), VolumeProof.IsMarked(branch, volume!) descending, branch.Status!.Refusal is not null
+            select new BranchRoute(branch.StoredName(), volume!) { Refusal = branch.Status!.Refusal };
+        return new RouteList([.. routes.DistinctBy(route => route.Volume)]);
+    }
 
     /// <summary>Applies the branch pods' ServiceAccount, and the additional network policies for storage and the gateways.</summary>
     internal static void Plan(PlanDraft draft)
     {
+        ReportUnwatched(draft);
         if (!draft.HostsBranches)
         {
             return;
@@ -35,9 +46,10 @@ public static class BranchHostPlan
         var serving = draft.Sharing.Pool is { } pool ? PoolNames.Peer(pool, Names.Gateway) : Pods(gateways);
         var manager = PolicyBuilder.Operator(draft.Snapshot.Options.Namespace);
         Admit(name, branches, PolicyBuilder.From(Ports.Postgres, serving), PolicyBuilder.From(Ports.ComputeHttp, manager));
-        Admit($"{name}-storage", Names.Selector(draft.Name, Names.Storage), PolicyBuilder.From(Ports.StorageGrpc, Pods(branches)));
+        V1NetworkPolicyPeer[] callers = [Pods(branches), .. draft.Snapshot.BranchPeers];
+        Admit($"{name}-storage", Names.Selector(draft.Name, Names.Storage), PolicyBuilder.From(Ports.StorageGrpc, callers));
         Admit(
-            $"{name}-gateway", gateways, PolicyBuilder.From(Ports.GatewayLink, Pods(branches)),
+            $"{name}-gateway", gateways, PolicyBuilder.From(Ports.GatewayLink, callers),
             new V1NetworkPolicyIngressRule { Ports = [PolicyBuilder.Port(Ports.GatewayBranches)] });
 
         void Admit(string policy, Dictionary<string, string> pods, params V1NetworkPolicyIngressRule[] rules) =>
@@ -52,7 +64,7 @@ public static class BranchHostPlan
     /// <summary>Why the cluster cannot get another volume, which would lack its branches. Null if it has no branches.</summary>
     internal static string? AgainstAnotherVolume(PlanDraft draft)
     {
-        List<string> names = [.. draft.Snapshot.Branches.Where(b => b.TakesStorage()).Select(b => b.Name())];
+        List<string> names = [.. draft.Snapshot.Branches.Where(b => b.TakesStorage()).Select(BranchNames.Shown)];
         if (names.Count > 0)
         {
             string more = names.Count > MostNamed ? $" and {names.Count - MostNamed} more" : "";
@@ -92,6 +104,19 @@ public static class BranchHostPlan
         }
 
         return true;
+    }
+
+    private static void ReportUnwatched(PlanDraft draft)
+    {
+        var options = draft.Snapshot.Options;
+        if (draft.Spec.Branches is { } allowed
+            && (options.WatchNamespace is not null || allowed.Namespaces?.Any(options.ExcludeNamespaces.Contains) == true))
+        {
+            draft.Problems.Add(new Problem(
+                "NamespaceNotWatched",
+                "spec.branches allows a namespace that the operator does not watch, so branches there are not served: "
+                + "remove it, or change watchNamespace and excludeNamespaces of the chart"));
+        }
     }
 
     private static V1NetworkPolicyPeer Pods(Dictionary<string, string> labels) => new() { PodSelector = new() { MatchLabels = labels } };

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Branches;
 
@@ -22,6 +23,19 @@ public static class BranchNames
 
     /// <summary>The ServiceAccount and the NetworkPolicy of a cluster's branches. No cluster has a dot in its name.</summary>
     public static string Shared(string cluster) => cluster + ".branches";
+
+    /// <summary>The NetworkPolicy of a branch in another namespace than its cluster.</summary>
+    public static string Policy(string branch) => branch + ".branch";
+
+    /// <summary>The value of <see cref="ClusterLabel"/>.</summary>
+    public static string ClusterLabelOf(DatabaseBranch branch) =>
+        branch.IsCrossNamespace() ? QualifiedCluster(new ObjectKey(branch.ClusterNamespace(), branch.ClusterName())) : branch.ClusterName();
+
+    /// <summary>A cluster in the labels of another namespace, which may have a cluster of the same name.</summary>
+    public static string QualifiedCluster(ObjectKey cluster) => Names.LabelValue($"{cluster.Name}.{cluster.Namespace}");
+
+    /// <summary>A branch in its cluster's messages.</summary>
+    public static string Shown(DatabaseBranch branch) => branch.IsCrossNamespace() ? $"{ObjectKey.Of(branch)}" : branch.Metadata.Name;
 
     public static string VolumeSecret(string branch, string volume) => $"{branch}-branch-{volume[..8]}";
 

@@ -42,17 +42,15 @@ public static class BranchPlanner
 
         if (!hasCluster)
         {
-            StopAll(draft, "the cluster is deleted");
-            draft.Steps.AddRange(RestoredHosts.Correct(view.Secrets));
-            draft.NotReady(BranchPhases.Waiting, "NoCluster", view.Cluster is null
-                ? $"There is no DatabaseCluster {draft.Spec.Cluster} in this namespace: create it, or delete the branch"
-                : $"DatabaseCluster {draft.Spec.Cluster} is being deleted");
+            StopAll(draft, view.Branch.IsCrossNamespace() ? "its cluster is not available" : "the cluster is deleted");
+            CorrectRestoredSecrets(draft);
+            draft.NotReady(BranchPhases.Waiting, "NoCluster", WithoutCluster(draft));
             return Finish(draft);
         }
 
         if (BranchAdoption.Plan(draft))
         {
-            draft.Steps.AddRange(RestoredHosts.Correct(view.Secrets));
+            CorrectRestoredSecrets(draft);
             return Finish(draft);
         }
 
@@ -69,11 +67,16 @@ public static class BranchPlanner
             draft.Fail(
                 BranchPhases.Waiting, "NoGateway",
                 $"Clients reach branches through the gateway, and {draft.Spec.Cluster} has none; add one: "
-                + $"kubectl patch dbc {draft.Spec.Cluster} --type merge -p 'spec: {{gateway: {{}}}}'");
+                + $"kubectl patch dbc {draft.ClusterArguments} --type merge -p 'spec: {{gateway: {{}}}}'");
         }
         else
         {
             BranchSecretsPlan.Plan(draft);
+        }
+
+        if (view.Branch.IsCrossNamespace())
+        {
+            draft.Steps.Add(new PlanStep.Apply(CrossNamespaceBuilder.Network(view.Branch, draft.Cluster, view.Options.Namespace)));
         }
 
         BranchVolumePlan.Plan(draft);
@@ -93,6 +96,24 @@ public static class BranchPlanner
 
     private static BranchPlan Finalize(BranchDraft draft, bool present, bool hasFinalizer) =>
         new(present == hasFinalizer ? [.. draft.Steps] : [.. draft.Steps, new PlanStep.SetFinalizer(present)], null, null, [], null);
+
+    /// <summary>Another namespace reads the same words whether the cluster is missing or does not allow it.</summary>
+    private static string WithoutCluster(BranchDraft draft) => draft switch
+    {
+        { View.Cluster: not null } => $"DatabaseCluster {draft.Spec.Cluster} is being deleted",
+        _ when draft.Branch.IsCrossNamespace() =>
+            $"No DatabaseCluster {draft.Spec.Cluster} allows branches in this namespace: ask its owners to add "
+            + $"{draft.Branch.Namespace()} to its spec.branches.namespaces. One operator must watch both namespaces",
+        _ => $"There is no DatabaseCluster {draft.Spec.Cluster} in this namespace: create it, or delete the branch",
+    };
+
+    /// <summary>Across namespaces a Secret rightly leads to another one, unless it selects the branch of which this is a copy.</summary>
+    private static void CorrectRestoredSecrets(BranchDraft draft)
+    {
+        var secrets = draft.View.Secrets.Where(secret => !draft.Branch.IsCrossNamespace()
+            || BranchDraft.Text(secret, BranchBuilder.OptionsKey) != BranchBuilder.Options(draft.Branch));
+        draft.Steps.AddRange(RestoredHosts.Correct(secrets));
+    }
 
     private static void StopAll(BranchDraft draft, string why)
     {
@@ -126,7 +147,8 @@ public static class BranchPlanner
     {
         // Storage may still carry out a creation that it has not answered.
         var volumes = draft.View.Stored?.Select(b => b.Volume).Append(draft.Old.Next?.VolumeId) ?? BranchAdoption.Volumes(draft.Branch);
-        var orders = volumes.OfType<string>().Distinct().ToDictionary(volume => VolumeLedger.BranchOrder + volume, _ => VolumeLedger.Yes);
+        var orders = volumes.OfType<string>().Distinct().Where(volume => VolumeProof.Holds(draft.Branch, volume, draft.View.Stored))
+            .ToDictionary(volume => VolumeLedger.BranchOrder + volume, _ => VolumeLedger.Yes);
         if (hasFinalizer && orders.Count > 0 && DetachPlan.Awaited(draft) is null)
         {
             draft.Steps.AddRange((draft.View.Root?.Claims ?? []).Select(

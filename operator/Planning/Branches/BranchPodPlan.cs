@@ -81,7 +81,28 @@ internal static class BranchPodPlan
     }
 
     private static bool HasWorkWithoutClient(BranchDraft draft) =>
-        DetachPlan.AwaitsScripts(draft) || TrialPlan.AwaitsScripts(draft) || BranchUpgradePlan.IsPending(draft);
+        DetachPlan.AwaitsScripts(draft) || TrialPlan.AwaitsScripts(draft) || BranchUpgradePlan.IsPending(draft)
+        || WakeRequest(draft) is not null;
+
+    /// <summary>The value of the wake annotation, unless it has been handled.</summary>
+    private static string? WakeRequest(BranchDraft draft) =>
+        draft.Branch.Metadata.Annotation(SleepStatus.WakeAnnotation) is { } request && request != draft.Status.WakeRequest ? request : null;
+
+    /// <summary>
+    /// A sleeping pod is replaced, not ordered to wake. An order is signed by the cluster's CA over a nonce that the pod chooses, and the
+    /// branch's users could choose that of the cluster's primary.
+    /// </summary>
+    private static void Wake(BranchDraft draft, V1Pod pod, string request)
+    {
+        if (draft.Activity == BranchPhases.Sleeping)
+        {
+            draft.DeletePod(pod, "it sleeps, and the branch is asked to wake");
+        }
+        else
+        {
+            draft.Status = draft.Status with { WakeRequest = request };
+        }
+    }
 
     /// <summary>Whether the last pod is still saving its unlogged tables. A new pod must wait, because it would fence that pod.</summary>
     private static bool AwaitsCleanStop(BranchDraft draft)
@@ -168,7 +189,8 @@ internal static class BranchPodPlan
     {
         var (report, cluster) = (Report(draft, pod), AsCluster(draft));
         var files = BranchSecretsPlan.PutFiles(draft, draft.Status.VolumeId!, cluster);
-        if (ReasonToEnd(draft, pod, Build(draft, cluster, 0), files) is { } why)
+        string? why = ReasonToEnd(draft, pod, Build(draft, cluster, 0), files);
+        if (why is not null)
         {
             draft.DeletePod(pod, why);
         }
@@ -189,6 +211,11 @@ internal static class BranchPodPlan
             _ => BranchPhases.Waking,
         };
         draft.Status = draft.Status with { Pod = pod.Name() };
+        if (why is null && WakeRequest(draft) is { } request)
+        {
+            Wake(draft, pod, request);
+        }
+
         if (pod.Trouble() is var (reason, message))
         {
             draft.Fail(BranchPhases.Waiting, reason, message);

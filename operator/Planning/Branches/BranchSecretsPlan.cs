@@ -13,15 +13,18 @@ namespace Redoubt.Operator.Planning.Branches;
 /// </summary>
 internal static class BranchSecretsPlan
 {
-    private static readonly TimeSpan RenewAfter = CertificateAuthority.Lifetime * 2 / 3;
-
     private static readonly string[] CertificateKeys =
         [BranchBuilder.CertificateKey, BranchBuilder.PrivateKey, BranchBuilder.ServerCertificateKey, BranchBuilder.ServerPrivateKey];
+
+    /// <summary>Storage knows no revocation. So in another namespace, whose permission can be withdrawn, a certificate is brief.</summary>
+    public static TimeSpan CertificateLifetime(DatabaseBranch branch) =>
+        branch.IsCrossNamespace() ? TimeSpan.FromDays(1) : CertificateAuthority.Lifetime;
 
     public static void Plan(BranchDraft draft)
     {
         // Clients connect to the gateway, which presents the cluster's certificate. So they get the cluster's CA certificates.
-        string authorities = BranchDraft.Text(draft.ClusterSecret(Names.AppSecret(draft.Spec.Cluster)), TlsIdentity.AuthoritiesFile) ?? "";
+        var shown = draft.ClusterSecret(Names.AppSecret(draft.Cluster.Name()));
+        string authorities = BranchDraft.Text(shown, TlsIdentity.AuthoritiesFile) ?? "";
         Keep(draft, Names.SuperuserSecret(draft.Name), "postgres", "postgres", authorities);
         Keep(draft, Names.AppSecret(draft.Name), draft.Cluster.Spec.Database.Owner, draft.Cluster.Spec.Database.Name, authorities);
         draft.Status = draft.Status with { SecretName = draft.Secret(Names.AppSecret(draft.Name))?.Metadata.Name };
@@ -36,7 +39,7 @@ internal static class BranchSecretsPlan
     /// <returns>The Secret's files, or null if an input is missing. No step is added in that case.</returns>
     public static IReadOnlyDictionary<string, string>? PutFiles(BranchDraft draft, string volume, DatabaseCluster cluster)
     {
-        var tls = draft.ClusterSecret(Names.TlsSecret(draft.Spec.Cluster, Names.StorageGeneration(cluster)));
+        var tls = draft.ClusterSecret(Names.TlsSecret(draft.Cluster.Name(), Names.StorageGeneration(cluster)));
         if (Password(draft, Names.SuperuserSecret(draft.Name)) is not { } superuser
             || Password(draft, Names.AppSecret(draft.Name)) is not { } app
             || BranchDraft.Text(tls, TlsIdentity.AuthoritiesFile) is not { } trusted || Scripts(draft, volume) is not { } scripts)
@@ -58,9 +61,9 @@ internal static class BranchSecretsPlan
         {
             Array.ForEach(CertificateKeys, key => files[key] = BranchDraft.Text(existing, key)!);
         }
-        else if (TryIssue(draft, volume, files))
+        else if (VolumeProof.Holds(draft.Branch, volume, draft.View.Stored) && TryIssue(draft, volume, files))
         {
-            due = draft.View.Now + RenewAfter;
+            due = draft.View.Now + (CertificateLifetime(draft.Branch) * 2 / 3);
         }
         else
         {
@@ -83,7 +86,7 @@ internal static class BranchSecretsPlan
     private static void Keep(BranchDraft draft, string name, string role, string database, string authorities)
     {
         string password = Password(draft, name) ?? draft.View.NewPassword();
-        var secret = SecretBuilder.Credentials(draft.Cluster, name, role, password, database, authorities, draft.Name);
+        var secret = SecretBuilder.Credentials(draft.Cluster, name, role, password, database, authorities, draft.Branch.StoredName());
         draft.Put(BranchBuilder.Credentials(draft.Branch, name, secret));
     }
 
@@ -97,7 +100,7 @@ internal static class BranchSecretsPlan
 
     private static bool TryIssue(BranchDraft draft, string volume, Dictionary<string, string> files)
     {
-        string name = Names.AuthoritySecret(draft.Spec.Cluster);
+        string name = Names.AuthoritySecret(draft.Cluster.Name());
         var secret = draft.ClusterSecret(name);
         try
         {

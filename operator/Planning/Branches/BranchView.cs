@@ -12,7 +12,7 @@ public sealed record BranchView
 {
     public required DatabaseBranch Branch { get; init; }
 
-    /// <summary>The cluster that <c>spec.cluster</c> names, or null if it does not exist.</summary>
+    /// <summary>The cluster that <c>spec.cluster</c> names, or null if it does not exist or does not allow the branch.</summary>
     public required DatabaseCluster? Cluster { get; init; }
 
     public required OperatorOptions Options { get; init; }
@@ -56,6 +56,9 @@ public sealed record BranchView
 
     /// <summary>The branches in storage that this object owns; null until storage has answered.</summary>
     public IReadOnlyList<Branch>? Stored { get; init; }
+
+    /// <summary>The branches in storage that have the name of <see cref="Parent"/>; null until storage has answered.</summary>
+    public IReadOnlyList<Branch>? StoredParent { get; init; }
 
     /// <summary>The branch of its name in storage that was made for another object; null: there is none.</summary>
     public Branch? Namesake { get; init; }

@@ -59,6 +59,7 @@ internal static class BranchVolumePlan
             SecretName = draft.Status.SecretName,
             Refusal = draft.Status.Refusal,
             ComputeGeneration = draft.Status.ComputeGeneration,
+            WakeRequest = draft.Status.WakeRequest,
             VolumeId = made.Volume,
             RootVolumeId = draft.Cluster.Status?.VolumeId,
             Lsn = at,

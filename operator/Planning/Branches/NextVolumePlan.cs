@@ -32,7 +32,7 @@ internal static class NextVolumePlan
             if (IsCalledFor(draft) || draft.Status.Next is not null)
             {
                 draft.NotReady(BranchPhases.Waiting, "NoStorage", PlanDraft.HadDatabase(draft.Cluster.Status)
-                    ? $"Waiting for storage of {draft.Spec.Cluster}; see kubectl redoubt status {draft.Spec.Cluster}"
+                    ? $"Waiting for storage of {draft.Spec.Cluster}; see kubectl redoubt status {draft.ClusterArguments}"
                     : $"{draft.Spec.Cluster} has no database yet");
             }
 
@@ -81,7 +81,7 @@ internal static class NextVolumePlan
             switch (step)
             {
                 case BranchCreation.Step.RecordVolume:
-                    string id = FinishedRequests.WithReset(draft.View.NewId(), next.Reset);
+                    string id = FinishedRequests.WithReset(VolumeProof.Mark(draft.Branch, draft.View.NewId()), next.Reset);
                     draft.Status = draft.Status with { Next = next with { VolumeId = id } };
                     break;
                 case BranchCreation.Step.RecordScripts:
@@ -146,8 +146,11 @@ internal static class NextVolumePlan
 
     private static string? AgainstSnapshot(BranchDraft draft) => draft.View.Snapshot switch
     {
+        // Another namespace learns nothing about the snapshots of the cluster's neighbours.
+        var found when draft.Branch.IsCrossNamespace() && found?.Spec.Cluster != draft.Cluster.Name() =>
+            $"is not among those of {draft.Spec.Cluster}",
         null => "does not exist in this namespace",
-        { Spec.Cluster: var other } when other != draft.Spec.Cluster => $"is of {other}, not of {draft.Spec.Cluster}",
+        { Spec.Cluster: var other } when other != draft.Cluster.Name() => $"is of {other}, not of {draft.Spec.Cluster}",
         { Status.Phase: not SnapshotPhases.Ready } or { Status: null } =>
             $"is not ready: {draft.View.Snapshot.Status?.Message ?? "it is new"}",
         { Status.VolumeId: var volume } when volume != draft.Cluster.Status?.VolumeId =>
@@ -158,10 +161,12 @@ internal static class NextVolumePlan
     private static string? AgainstParent(BranchDraft draft) => draft.View.Parent switch
     {
         null or { Metadata.DeletionTimestamp: not null } => "does not exist in this namespace",
-        { Spec.Cluster: var other } when other != draft.Spec.Cluster => $"is of {other}, not of {draft.Spec.Cluster}",
+        { } other when other.ClusterReference() != draft.Branch.ClusterReference() =>
+            $"is of {other.Spec.Cluster}, not of {draft.Spec.Cluster}",
         { Status.Phase: BranchPhases.Expired } => "has expired",
         { Status.Phase: BranchPhases.Lost } => "is lost",
         { Status.VolumeId: null } or { Status: null } => "is not created yet",
+        { Status.VolumeId: { } volume } named when !VolumeProof.Holds(named, volume, draft.View.StoredParent) => "is not in storage",
         { Status.Upgrade.Stage: not UpgradeStages.Done } => "has not finished its major upgrade",
         { Spec.Reset: { } reset } parent when reset != parent.Status.Reset => "is being reset",
         _ => null,
@@ -211,7 +216,7 @@ internal static class NextVolumePlan
         var request = new CreateBranchRequest
         {
             Root = draft.Cluster.Status!.VolumeId,
-            Name = draft.Name,
+            Name = draft.Branch.StoredName(),
             Volume = next.VolumeId,
             ParentVolume = next.ParentVolumeId,
             ExpiresUnixMs = BranchVolumePlan.UnixMs(draft.View.Now + draft.Spec.Lifetime()),

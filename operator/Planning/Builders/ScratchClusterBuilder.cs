@@ -31,6 +31,7 @@ public static class ScratchClusterBuilder
         var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(VersionView.Of(source, [], options).Spec));
         (spec.Upgrade, spec.History) = (null, null);
         spec.RemovePeer();
+        spec.Branches = null;
         spec.Bootstrap = new BootstrapSpec
         {
             Restore = new RestoreSpec { ObjectStore = spec.ObjectStore!, VolumeId = source.Status!.VolumeId },

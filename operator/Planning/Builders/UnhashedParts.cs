@@ -26,7 +26,7 @@ internal static class UnhashedParts
         {
             Default(container, Variables.DiskKeepFreePercent, KeepFreePercent);
             RequestDisk(container, cluster, refusals);
-            BindToNamespace(container, cluster);
+            BindToNamespace(container, pod.Namespace());
             ZoneFile.AddTo(pod, container);
         }
 
@@ -55,9 +55,9 @@ internal static class UnhashedParts
     }
 
     /// <summary>A pod restored into another namespace still has the addresses and certificates of the original's storage.</summary>
-    private static void BindToNamespace(V1Container container, DatabaseCluster cluster)
+    private static void BindToNamespace(V1Container container, string ns)
     {
-        if (Default(container, Variables.Namespace, cluster.Namespace()))
+        if (Default(container, Variables.Namespace, ns))
         {
             var own = new V1EnvVarSource { FieldRef = new() { ApiVersion = "v1", FieldPath = "metadata.namespace" } };
             container.Env.Add(new V1EnvVar { Name = Variables.PodNamespace, ValueFrom = own });

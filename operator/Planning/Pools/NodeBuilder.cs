@@ -22,6 +22,9 @@ internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
 
     public string Image => pool.Spec.Image ?? options.StorageImage;
 
+    /// <inheritdoc cref="PoolView.BranchPeers"/>
+    public IReadOnlyList<V1NetworkPolicyPeer> BranchPeers { get; init; } = [];
+
     private string Shared => PoolNames.Shared(pool.Name());
 
     private V1LabelSelector Pods => PoolNames.Selector(pool.Name(), PoolNames.Role);
@@ -160,7 +163,7 @@ internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
             [manager, new() { NamespaceSelector = users, PodSelector = PoolNames.In(Names.ManagedByLabel, [Names.ManagedBy]) }];
         return PolicyBuilder.Ingress(
             Metadata(name, role: role), PoolNames.Selector(pool.Name(), role),
-            PolicyBuilder.From(ports.Tls, callers), PolicyBuilder.From(ports.Http, [manager, .. prometheus]), more);
+            PolicyBuilder.From(ports.Tls, [.. callers, .. BranchPeers]), PolicyBuilder.From(ports.Http, [manager, .. prometheus]), more);
     }
 
     public PodMonitor Monitor()

@@ -16,7 +16,7 @@ internal sealed class PoolDraft
 
     public PoolDraft(PoolView view)
     {
-        (View, Builder) = (view, new NodeBuilder(view.Pool, view.Options));
+        (View, Builder) = (view, new NodeBuilder(view.Pool, view.Options) { BranchPeers = view.BranchPeers });
         Admission = new ClaimAdmission(view);
         _claims = view.Claims.Where(Admission.Counts).ToDictionary(ObjectKey.Of);
         ClaimsOn = _claims.Values.ToLookup(claim => claim.Spec.Node!);

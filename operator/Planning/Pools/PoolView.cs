@@ -19,6 +19,9 @@ internal sealed record PoolView(StoragePool Pool, OperatorOptions Options, DateT
     /// <summary>The clusters that want the pool's gateways. If two have the same gateway volume, the first is served.</summary>
     public IReadOnlyList<DatabaseCluster> Sharers { get; init; } = [];
 
+    /// <summary>The pods of its clusters' branches in other namespaces, for network policies.</summary>
+    public IReadOnlyList<V1NetworkPolicyPeer> BranchPeers { get; init; } = [];
+
     /// <summary>By gateway pod, how many consecutive calls with the list of clusters it has not answered.</summary>
     public IReadOnlyDictionary<string, int> Misses { get; init; } = new Dictionary<string, int>();
     public IReadOnlyList<V1PersistentVolumeClaim> Disks { get; init; } = [];

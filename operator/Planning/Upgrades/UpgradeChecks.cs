@@ -37,8 +37,8 @@ internal static class UpgradeChecks
     {
         _ when InPlacePlan.IsAskedFor(draft) => "the in-place restore or the change of groups is done",
         { Restore.Copied: false } => "all pages are copied from the restore's source",
-        _ when draft.Snapshot.Branches.FirstOrDefault(b => b.Status?.Phase == BranchPhases.Detaching) is { } branch =>
-            $"DatabaseBranch {branch.Name()} is detached",
+        _ when draft.Snapshot.Branches.FirstOrDefault(b => b.Status?.Phase == BranchPhases.Detaching && !b.IsCrossNamespace())
+            is { } branch => $"DatabaseBranch {branch.Name()} is detached",
         _ when BranchHostPlan.AgainstDeciding(draft) is not null => "its branches are listed",
         { StorageIsCurrent: false } => "storage is up to date",
         _ when draft.Upgrade?.Phase != UpgradePhases.Preparing && draft.ReservedClaims.Any() =>
@@ -51,7 +51,8 @@ internal static class UpgradeChecks
     {
         var (seen, slots) = (draft.Snapshot, Primary(draft)?.Slots);
         var found = UpgradeTerms.Findings(
-            seen.Branches.Where(b => b.TakesStorage()).Select(b => b.Name()), seen.Streams.Select(s => s.Name()), seen.Standbys,
+            seen.Branches.Concat(seen.WithdrawnBranches).Where(b => b.TakesStorage()).Select(BranchNames.Shown),
+            seen.Streams.Select(s => s.Name()), seen.Standbys,
             draft.Spec.PointInTimeReplicas?.Select(r => r.Name) ?? [], slots ?? []);
         var last = status.Findings?.Where(f => slots is null && f is { Kind: UpgradeFindingKinds.Slots, FromJob: null });
         return found.Select(f => new UpgradeFindingStatus { Kind = f.Kind, Message = f.Message }).Concat(last ?? []);

@@ -25,10 +25,12 @@ internal sealed class BranchController(
         var catalog = new CatalogController(services, storage, catalogs);
         var calls = new StorageCalls(storage, catalogs, catalog.Refresh, services.Time);
         var loop = new BranchController(services, new BranchObserver(services, monitor, routes, catalogs, calls), monitor, orders, calls);
-        routes.Changed += key => loop.Enqueue(key);
+        routes.Changed += loop.OnRoutes;
         catalog.Changed += key => loop.Enqueue(key);
         monitor.Changed += key => loop.Enqueue(key);
         services.Caches.Pods.Changed += (old, now) => loop.Enqueue(ObjectCaches.BranchOf((now ?? old)!));
+        services.Caches.NetworkPolicies.Changed += (old, now) => loop.Enqueue(ObjectCaches.BranchOf((now ?? old)!));
+        services.Caches.BranchAccess.Changed += loop.EnqueueAll;
         services.Caches.Secrets.Changed += loop.OnSecret;
         services.Caches.Clusters.Changed += loop.OnCluster;
         AbsentReaders.OnRelease(services.Caches, loop.EnqueueAll);
@@ -36,6 +38,32 @@ internal sealed class BranchController(
     }
 
     protected override ObjectKey ClusterOf(DatabaseBranch value) => ObjectCaches.ClusterOf(value);
+
+    /// <summary>
+    /// For a namespace that it does not allow, a cluster is missing. That holds also if another operator has it: silence about the branch
+    /// would tell that the cluster exists.
+    /// </summary>
+    protected override async Task<(DatabaseCluster? Cluster, bool IsForeign)> FindClusterAsync(
+        DatabaseBranch value, CancellationToken cancel)
+    {
+        if (!value.IsCrossNamespace())
+        {
+            return await base.FindClusterAsync(value, cancel);
+        }
+
+        var (key, options) = (ClusterOf(value), Services.Options);
+        bool isExcluded = options.ExcludeNamespaces.Contains(value.Namespace());
+        if (isExcluded || options.WatchNamespace is not null || options.ExcludeNamespaces.Contains(key.Namespace))
+        {
+            return (null, isExcluded);
+        }
+
+        var cached = Services.Caches.Clusters.Get(key);
+        var cluster = cached ?? (options.ClusterSelector is null ? null : await Services.Api.GetAsync<DatabaseCluster>(key, cancel));
+        return cluster is not null && Services.Caches.BranchAccess.Allows(cluster, value.Namespace())
+            ? (cluster, cached is null || Services.IsForeign(key))
+            : (null, false);
+    }
 
     protected override async Task<TimeSpan?> StepAsync(
         DatabaseBranch value, DatabaseCluster? host, IReadOnlyList<Refusal> refused, CancellationToken cancel)
@@ -71,6 +99,14 @@ internal sealed class BranchController(
         cluster is null ? null : OperatorClaim.On(cluster)?.Operator, cluster?.Status?.VolumeId, cluster?.Status?.Restoring is null,
         cluster?.Status?.LastGoodComputeImage, cluster?.Status?.LastGoodAgentImage, cluster?.Status?.Restore?.Copied,
         cluster?.Status?.Gateway?.StoragePool);
+
+    private void OnRoutes(ObjectKey cluster, IReadOnlySet<string> names)
+    {
+        foreach (var branch in Services.Caches.Branches.OwnedBy(cluster).Where(b => names.Contains(b.StoredName())))
+        {
+            Enqueue(ObjectKey.Of(branch));
+        }
+    }
 
     private void OnSecret(V1Secret? old, V1Secret? now)
     {

@@ -25,8 +25,10 @@ internal sealed class BranchObserver(
         var (caches, now) = (services.Caches, services.Time.GetUtcNow());
         var (key, host) = (ObjectKey.Of(branch), ObjectCaches.ClusterOf(branch));
         ObjectKey? parent = branch.Spec.Parent is { } name ? key with { Name = name } : null;
-        var copies = caches.Clusters.All.Where(c => ObjectCaches.DetachedFrom(c) == key);
-        var stored = catalogs.Of(host, cluster?.Status?.VolumeId, key.Name);
+        bool canDetach = !branch.IsCrossNamespace();
+        var copies = caches.Clusters.All.Where(c => canDetach && ObjectCaches.DetachedFrom(c) == key);
+        string storedName = branch.StoredName();
+        var stored = catalogs.Of(host, cluster?.Status?.VolumeId, storedName);
         var pods = caches.Pods.OwnedBy(ObjectCaches.PartsKey(key));
         return new BranchView
         {
@@ -39,8 +41,8 @@ internal sealed class BranchObserver(
             NewCertificate = (authority, volume, root) =>
             {
                 using var signer = CertificateAuthority.Load(authority.Certificate, authority.Key);
-                return signer.IssueForBranch(
-                    Names.Branch, volume, root, now, CertificateAuthority.Lifetime, cluster?.Status?.GatewayVolume?.VolumeId);
+                var lifetime = BranchSecretsPlan.CertificateLifetime(branch);
+                return signer.IssueForBranch(Names.Branch, volume, root, now, lifetime, cluster?.Status?.GatewayVolume?.VolumeId);
             },
             NewServerCertificate = () =>
             {
@@ -51,14 +53,15 @@ internal sealed class BranchObserver(
             Parent = parent is null ? null : caches.Branches.Get(parent.Value),
             Trial = caches.Branches.Get(key with { Name = Orchestration.Branches.ResetRehearsal.NameOf(key.Name) }),
             ParentSecrets = parent is null ? [] : caches.Secrets.OwnedBy(ObjectCaches.PartsKey(parent.Value)),
-            Snapshot = branch.Spec.Snapshot is { } snapshot ? caches.Snapshots.Get(key with { Name = snapshot }) : null,
+            Snapshot = branch.Spec.Snapshot is { } snapshot ? caches.Snapshots.Get(host with { Name = snapshot }) : null,
             Copies = [.. copies.OrderBy(c => c.Name(), StringComparer.Ordinal)],
-            ClaimsOfCopy = branch.Status?.VolumeId is { } own ? AbsentReaders.Of(caches, key.Namespace, own) : null,
+            ClaimsOfCopy = canDetach && branch.Status?.VolumeId is { } own ? AbsentReaders.Of(caches, key.Namespace, own) : null,
             Pods = pods,
             Nodes = [.. pods.SelectMany(pod => caches.Nodes.All.Where(node => node.Name() == pod.Spec.NodeName))],
             Secrets = caches.Secrets.OwnedBy(ObjectCaches.PartsKey(key)),
-            ClusterSecrets = caches.Secrets.OwnedBy(host),
+            ClusterSecrets = cluster is null ? [] : caches.Secrets.OwnedBy(host),
             Stored = stored?.Where(b => BranchAdoption.Owns(branch, b)).ToList(),
+            StoredParent = parent is null ? null : catalogs.Of(host, cluster?.Status?.VolumeId, branch.StoredNameOf(parent.Value.Name)),
             Namesake = stored?.FirstOrDefault(b => !BranchAdoption.Owns(branch, b)),
             Root = VolumeLedger.Of(host.Name, caches.Claims.OwnedBy(host)).Find(v => v.Id == cluster?.Status?.VolumeId),
             Result = calls.ResultOf(branch),
@@ -66,8 +69,8 @@ internal sealed class BranchObserver(
             SilentNodes = [.. services.Clusters.SilentNodes().Union(monitor.SilentNodes())],
             CharIsSigned = branch.Spec.PostgresVersion is null ? null
                 : services.Clusters.Reports(host).GetValueOrDefault(cluster?.Status?.Primary ?? "")?.Compute?.CharIsSigned,
-            IsWanted = routes.IsWanted(host, key.Name),
-            RoutedVolume = routes.RoutedVolume(host, key.Name),
+            IsWanted = routes.IsWanted(host, storedName),
+            RoutedVolume = routes.RoutedVolume(host, storedName),
         };
     }
 

@@ -49,6 +49,7 @@ internal sealed class CatalogController(OperatorServices services, IBranchStorag
                 Refresh(ObjectKey.Of(now) with { Name = cluster });
             }
         };
+        _caches.BranchAccess.Changed += Refresh;
         services.Clusters.Changed += Begin;
         _caches.Clusters.Changed += (old, now) =>
         {
@@ -85,7 +86,7 @@ internal sealed class CatalogController(OperatorServices services, IBranchStorag
         var cluster = _caches.Clusters.Get(key);
         var volume = VolumeLedger.Of(key.Name, _caches.Claims.OwnedBy(key)).Find(v => v.Id == Root(cluster));
         var ordered = volume?.Ordered(VolumeLedger.BranchOrder) ?? [];
-        if (Root(cluster) is not { } root || (_caches.Branches.OwnedBy(key).Count + ordered.Count == 0
+        if (Root(cluster) is not { } root || (_caches.BranchAccess.Of(key).Count + ordered.Count == 0
             && !services.Clusters.Reports(key).Values.Any(r => r.Storage?.Branches?.Count > 0)))
         {
             _caches.Orphans.Set(key, Kind, []);
@@ -120,7 +121,7 @@ internal sealed class CatalogController(OperatorServices services, IBranchStorag
         var stored = (await storage.ListAsync(cluster!, cancel))
             .Where(b => !b.Hidden && b.Owner.StartsWith(BranchNames.OwnerPrefix, StringComparison.Ordinal)).ToList();
         var changed = catalogs.Replace(key, root, stored.Where(b => b.Owner != UpgradeCall.Owner), asked);
-        foreach (var branch in _caches.Branches.OwnedBy(key).Where(b => changed?.Contains(b.Metadata.Name) != false))
+        foreach (var branch in _caches.BranchAccess.Of(key).Where(b => changed?.Contains(b.StoredName()) != false))
         {
             Changed?.Invoke(ObjectKey.Of(branch));
         }
@@ -140,7 +141,7 @@ internal sealed class CatalogController(OperatorServices services, IBranchStorag
     /// <summary>The volumes that the statuses of the branches and of a major upgrade name.</summary>
     private List<string> InUse(ObjectKey cluster) =>
     [
-        .. _caches.Branches.OwnedBy(cluster).Where(b => b.Metadata.DeletionTimestamp is null || b.Status?.Detach?.Pin is not null)
+        .. _caches.BranchAccess.Of(cluster).Where(b => b.Metadata.DeletionTimestamp is null || b.Status?.Detach?.Pin is not null)
             .SelectMany(b => new[] { b.Status?.VolumeId, b.Status?.Next?.VolumeId })
             .Append(_caches.Clusters.Get(cluster)?.Status?.Upgrade?.BranchVolumeId).OfType<string>(),
     ];

@@ -16,6 +16,7 @@ internal sealed class RouteController(OperatorServices services, RouteKeeper rou
     {
         _caches.Branches.Changed += (old, now) => _queue.Add(ObjectCaches.ClusterOf((now ?? old)!));
         _caches.SharedGateways.Changed += _queue.Add;
+        _caches.BranchAccess.Changed += _queue.Add;
         _caches.Clusters.Changed += (old, now) =>
         {
             if (old?.Metadata.Annotation(Names.OperatorAnnotation) != now?.Metadata.Annotation(Names.OperatorAnnotation) || now is null
@@ -45,9 +46,9 @@ internal sealed class RouteController(OperatorServices services, RouteKeeper rou
     private Task<TimeSpan?> ReconcileAsync(ObjectKey key, CancellationToken cancel)
     {
         var cluster = services.IsForeign(key) ? null : _caches.Clusters.Get(key);
-        var branches = cluster is null ? [] : _caches.Branches.OwnedBy(key);
+        var branches = cluster is null ? [] : _caches.BranchAccess.Of(key);
         var pods = cluster is null ? [] : _caches.Pods.OwnedBy(key).Concat(_caches.SharedGateways.Serving(cluster));
-        routes.Track(key, pods, BranchHostPlan.Routes(branches));
+        routes.Track(key, pods, BranchHostPlan.Routes(cluster, branches));
         var phases = branches.ToLookup(b => b.Status?.Phase ?? BranchPhases.Creating);
         foreach (string phase in BranchPhases.All)
         {

@@ -16,8 +16,8 @@ public sealed class RouteKeeper(
     private readonly ConcurrentDictionary<ObjectKey, Dictionary<(string Uid, string Host), Poll>> _clusters = new();
     private readonly Repeats _repeats = new(time);
 
-    /// <summary>Raised with a branch for which clients have begun or ceased to wait, or whose route has changed.</summary>
-    public event Action<ObjectKey>? Changed;
+    /// <summary>Raised with a cluster, and its routes that have changed or for which clients have begun or ceased to wait.</summary>
+    public event Action<ObjectKey, IReadOnlySet<string>>? Changed;
 
     /// <summary>Sets the routes of a cluster and its pods; no pods end its polls. One thread at a time for a cluster.</summary>
     public void Track(ObjectKey cluster, IEnumerable<V1Pod> pods, RouteList routes)
@@ -76,9 +76,9 @@ public sealed class RouteKeeper(
 
     private void RaiseChanged(ObjectKey cluster, IEnumerable<string> branches)
     {
-        foreach (string branch in branches)
+        if (branches.ToHashSet() is { Count: > 0 } names)
         {
-            Changed?.Invoke(cluster with { Name = branch });
+            Changed?.Invoke(cluster, names);
         }
     }
 

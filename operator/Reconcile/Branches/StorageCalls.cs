@@ -35,7 +35,7 @@ internal sealed class StorageCalls(IBranchStorage storage, BranchCatalogs catalo
             result = await storage.CallAsync(cluster, call, cancel);
             if (call is StorageCall.Create or StorageCall.Update or StorageCall.SetBackup or StorageCall.Delete)
             {
-                catalogs.Set(host, key.Name, result.Branch is { Hidden: false } stored ? [stored] : []);
+                catalogs.Set(host, branch.StoredName(), result.Branch is { Hidden: false } stored ? [stored] : []);
             }
         }
         catch (RpcException e) when (!cancel.IsCancellationRequested)

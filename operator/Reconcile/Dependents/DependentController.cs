@@ -65,6 +65,17 @@ internal abstract class DependentController<T>
 
     protected abstract ObjectKey ClusterOf(T value);
 
+    /// <summary>The object's cluster, or null if it has none; and whether this operator must leave the object alone.</summary>
+    protected virtual async Task<(DatabaseCluster? Cluster, bool IsForeign)> FindClusterAsync(T value, CancellationToken cancel)
+    {
+        var key = ClusterOf(value);
+        var cluster = Services.Caches.Clusters.Get(key);
+
+        // With a selector, the cache cannot tell a cluster that is gone from one that another operator has.
+        return (cluster, Services.IsForeign(key) || (cluster is null && Services.Options.ClusterSelector is not null
+            && await Services.Api.GetMetadataAsync(ResourceType.DatabaseClusters, key, cancel) is not null));
+    }
+
     /// <summary>Observes an object, plans, and carries the plan out.</summary>
     /// <returns>The delay after which to plan again even if nothing changes, or null.</returns>
     protected abstract Task<TimeSpan?> StepAsync(T value, DatabaseCluster? host, IReadOnlyList<Refusal> refused, CancellationToken cancel);
@@ -97,11 +108,7 @@ internal abstract class DependentController<T>
         }
 
         var value = _cache.Get(key);
-        var cluster = value is null ? null : Services.Caches.Clusters.Get(ClusterOf(value));
-
-        // With a selector, the cache cannot tell a cluster that is gone from one that another operator has.
-        if (value is null || Services.IsForeign(ClusterOf(value)) || (cluster is null && Services.Options.ClusterSelector is not null
-            && await Services.Api.GetMetadataAsync(ResourceType.DatabaseClusters, ClusterOf(value), cancel) is not null))
+        if (value is null || await FindClusterAsync(value, cancel) is not (var cluster, IsForeign: false))
         {
             Executor.Forget(key);
             Forget(key);

@@ -27,6 +27,11 @@ internal sealed class PoolObserver(OperatorOptions options, KubeApi api, ObjectC
             Gateways = [.. pods[true]],
             GatewayServices = [.. services[true]],
             Sharers = [.. SharersOf(pool, claims)],
+            BranchPeers =
+            [
+                .. claims.Where(claim => claim.Status?.QuotaBytes is not null).Select(claim => claim.Cluster()).Distinct()
+                    .OrderBy(cluster => cluster.ToString(), StringComparer.Ordinal).SelectMany(caches.BranchAccess.PeersOf),
+            ],
             Disks = [.. caches.Claims.OwnedBy(parts).Where(disk => disk is not PooledClaim)],
             Services = [.. services[false]],
             Secrets = caches.Secrets.OwnedBy(parts),

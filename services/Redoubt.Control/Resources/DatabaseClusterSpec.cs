@@ -84,6 +84,9 @@ public sealed class DatabaseClusterSpec
     /// <summary>The history window; null: storage keeps past states for about a minute.</summary>
     [JsonPropertyName("history")] public HistorySpec? History { get; set; }
 
+    /// <summary>The other namespaces that may have branches of the cluster; null: none.</summary>
+    [JsonPropertyName("branches")] public BranchAccessSpec? Branches { get; set; }
+
     /// <summary><see cref="Retention"/> in hours; null without one.</summary>
     public int? RetentionHours() => Retention is null ? null : (int)Duration.Parse(Retention).Length.TotalHours;
 

@@ -6,7 +6,7 @@ namespace Redoubt.Control.Resources;
 /// <summary>The desired state of a branch.</summary>
 public sealed record DatabaseBranchSpec
 {
-    /// <summary>Name of the DatabaseCluster, in the same namespace.</summary>
+    /// <summary>The DatabaseCluster, as <c>NAME</c> or <c>NAMESPACE/NAME</c>; see <see cref="BranchIdentity"/>.</summary>
     [JsonPropertyName("cluster")] public string Cluster { get; init; } = "";
 
     /// <summary>Name of the DatabaseBranch that this branch starts from; null: it starts from the cluster.</summary>

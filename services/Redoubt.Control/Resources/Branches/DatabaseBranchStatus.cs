@@ -67,6 +67,9 @@ public sealed record DatabaseBranchStatus
     /// <summary>Name of the branch's compute pod; null while it has none.</summary>
     [JsonPropertyName("pod")] public string? Pod { get; init; }
 
+    /// <summary>The last value of <see cref="SleepStatus.WakeAnnotation"/> that was handled.</summary>
+    [JsonPropertyName("wakeRequest")] public string? WakeRequest { get; init; }
+
     /// <summary>The sequence number of the branch's newest compute pod.</summary>
     [JsonPropertyName("computeGeneration")] public long? ComputeGeneration { get; init; }
 

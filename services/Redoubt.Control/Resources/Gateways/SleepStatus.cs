@@ -8,7 +8,7 @@ public sealed record SleepStatus
     /// <summary>An annotation that users set on a cluster. Each new value asks the primary to sleep, once.</summary>
     public const string SleepAnnotation = "redoubt.dev/sleep";
 
-    /// <summary>An annotation that users set on a cluster. Each new value wakes the primary, once.</summary>
+    /// <summary>An annotation that users set on a cluster or a branch. Each new value wakes the primary, once.</summary>
     public const string WakeAnnotation = "redoubt.dev/wake";
 
     /// <summary>The state in one word. It is always set: server-side apply turns an object that loses all its fields into null.</summary>
