@@ -43,7 +43,7 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
     public async Task<string> BranchVolumeAsync(string cluster, string name)
     {
         var branch = await BranchAsync(name);
-        if (branch.Spec.Cluster != cluster)
+        if (branch.ClusterReference() != cluster)
         {
             throw new CliException($"{name} is a branch of {branch.Spec.Cluster}, not of {cluster}", "name that cluster.");
         }
@@ -58,7 +58,7 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
 
     /// <summary>The branches of a cluster; none where the kind is not installed, or the user may not list it.</summary>
     public Task<IReadOnlyList<DatabaseBranch>> VisibleBranchesAsync(string cluster) =>
-        VisibleAsync(BranchesAsync(), b => b.Spec.Cluster == cluster);
+        VisibleAsync(BranchesAsync(), b => b.ClusterReference() == cluster);
 
     public Task<IReadOnlyList<ChangeStream>> StreamsAsync() => AllAsync<ChangeStream>(ChangeStream.Plural);
 

@@ -76,13 +76,20 @@ internal sealed class KubernetesCall : Call
     public async Task<(DatabaseCluster Cluster, DatabaseBranch? Branch)> ClusterOfAsync(string? branch)
     {
         var found = branch is null ? null : await BranchAsync(branch);
-        return (await ClusterAsync(found?.Spec.Cluster), found);
+        if (found?.IsCrossNamespace() == true)
+        {
+            throw new CliException(
+                $"This command needs rights in the namespace of {found.Spec.Cluster}, so it does not work on branch {branch}",
+                $"connect with {Advice.Of($"psql --branch {branch}")}");
+        }
+
+        return (await ClusterAsync(found?.ClusterName()), found);
     }
 
     public async Task<DatabaseBranch> BranchAsync(string name)
     {
         var branch = await (await ApiAsync()).BranchAsync(name);
-        RequireCluster(name, branch.Spec.Cluster);
+        RequireCluster(name, ClusterName == branch.Spec.Cluster ? branch.Spec.Cluster : branch.ClusterReference());
         return branch;
     }
 

@@ -13,9 +13,10 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
 {
     private static readonly TimeSpan WithdrawalLimit = TimeSpan.FromSeconds(10);
 
-    public async Task CreateAsync(string name, DatabaseCluster cluster, DatabaseBranchSpec spec)
+    /// <param name="cluster">Null for one in another namespace, about which only the operator can tell.</param>
+    public async Task CreateAsync(string name, DatabaseCluster? cluster, DatabaseBranchSpec spec)
     {
-        cluster.RequireGateway();
+        cluster?.RequireGateway();
         RequireArchive(cluster, spec.Backup == true);
         await RequireOriginAsync($"{name} cannot be created", cluster, spec);
         try
@@ -57,7 +58,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
     public async Task SetBackupAsync(DatabaseBranch branch, bool isOn)
     {
         string name = branch.Name();
-        RequireArchive(await api.ClusterAsync(branch.Spec.Cluster), isOn);
+        RequireArchive(await ClusterOfAsync(branch), isOn);
         await api.PatchBranchAsync(name, new JsonObject { ["spec"] = new JsonObject { ["backup"] = isOn } });
         await AwaitBackupAsync(name, isOn);
     }
@@ -66,7 +67,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
     public async Task ResetAsync(DatabaseBranch branch, BranchScriptSpec? script)
     {
         string name = branch.Name();
-        await RequireOriginAsync($"{name} cannot be reset", await api.ClusterAsync(branch.Spec.Cluster), branch.Spec);
+        await RequireOriginAsync($"{name} cannot be reset", await ClusterOfAsync(branch), branch.Spec);
         string id = string.Create(CultureInfo.InvariantCulture, $"kubectl-{DateTime.UtcNow:yyyyMMdd-HHmmss}-{Guid.NewGuid():N}");
         var change = new JsonObject { ["reset"] = id };
         if (script is not null)
@@ -111,6 +112,11 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
     public async Task DetachAsync(DatabaseBranch branch, string newName)
     {
         string name = branch.Name();
+        if (branch.IsCrossNamespace())
+        {
+            throw new CliException($"{name} cannot be detached, because its cluster is in another namespace", "copy it with pg_dump.");
+        }
+
         if ((await api.FindAsync<DatabaseCluster>(DatabaseCluster.Plural, newName))?.Spec.Bootstrap.Branch?.Name != name)
         {
             if (branch.Status is not { VolumeId: not null, Phase: not (BranchPhases.Failed or BranchPhases.Lost) })
@@ -118,7 +124,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
                 throw new CliException($"{name} cannot be detached: {Progress(branch)}");
             }
 
-            await NewClusterRestore.CreateAsync(api, await api.ClusterAsync(branch.Spec.Cluster), newName, branch);
+            await NewClusterRestore.CreateAsync(api, await api.ClusterAsync(branch.ClusterName()), newName, branch);
         }
 
         string undo = $"to open the branch again: kubectl delete dbc {newName}";
@@ -156,9 +162,9 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
 
     private static bool IsBackedUp(DatabaseBranch branch) => branch.Status?.Backup is { State: not BranchBackupStatus.Stopped };
 
-    private static void RequireArchive(DatabaseCluster cluster, bool isBackedUp)
+    private static void RequireArchive(DatabaseCluster? cluster, bool isBackedUp)
     {
-        if (isBackedUp && cluster.Spec.ObjectStore is null)
+        if (isBackedUp && cluster is { Spec.ObjectStore: null })
         {
             throw new CliException("A branch's backup needs the cluster's archive", $"first give {cluster.Name()} a spec.objectStore.");
         }
@@ -166,10 +172,18 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
 
     private static string Progress(DatabaseBranch branch) => branch.Status?.Message ?? "The operator has not reported on it yet";
 
+    /// <summary>Null for a cluster in another namespace, where the user may have no right.</summary>
+    private async Task<DatabaseCluster?> ClusterOfAsync(DatabaseBranch branch) =>
+        branch.IsCrossNamespace() ? null : await api.ClusterAsync(branch.ClusterName());
+
     /// <summary>Fails at once if the branch's parent or snapshot is gone, because the operator would wait for it forever.</summary>
-    private async Task RequireOriginAsync(string refusal, DatabaseCluster cluster, DatabaseBranchSpec spec)
+    private async Task RequireOriginAsync(string refusal, DatabaseCluster? cluster, DatabaseBranchSpec spec)
     {
-        await new RestoreTarget(spec.Snapshot, null, null).CheckSnapshotAsync(api, cluster);
+        if (cluster is not null)
+        {
+            await new RestoreTarget(spec.Snapshot, null, null).CheckSnapshotAsync(api, cluster);
+        }
+
         string? why = spec.Parent is null ? null : await api.FindAsync<DatabaseBranch>(DatabaseBranch.Plural, spec.Parent) switch
         {
             null or { Metadata.DeletionTimestamp: not null } => "was deleted; create another branch",

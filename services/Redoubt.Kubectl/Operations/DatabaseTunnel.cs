@@ -39,6 +39,28 @@ internal sealed partial class DatabaseTunnel(KubectlProgram kubectl, string serv
         }
     }
 
+    /// <summary>Forwards to a branch's own pod, past the gateways.</summary>
+    public static async Task<DatabaseTunnel> OpenToPodAsync(
+        ClusterApi api, KubectlProgram kubectl, DatabaseBranch branch, string secret, string pod, Deadline deadline)
+    {
+        var tunnel = new DatabaseTunnel(kubectl, $"pod/{pod}");
+        tunnel._environment["PGHOST"] = "localhost";
+        try
+        {
+            // These entries are for the gateways: the pod has a certificate of its own, and takes the role's plain name.
+            var data = (await api.SecretAsync(secret)).Data?.Where(entry => entry.Key is not ("ca.crt" or "options"));
+            tunnel.UseCredentials(secret, data?.ToDictionary() ?? []);
+            tunnel._environment["PGUSER"] = tunnel._environment["PGUSER"].Split($".{branch.StoredName()}")[0];
+            await tunnel.ForwardAsync(deadline);
+            return tunnel;
+        }
+        catch
+        {
+            tunnel.Dispose();
+            throw;
+        }
+    }
+
     /// <summary>A client program of PostgreSQL that connects through the tunnel, by default to the Secret's database.</summary>
     public ProcessStartInfo Client(string program, IEnumerable<string> arguments, string? database = null)
     {

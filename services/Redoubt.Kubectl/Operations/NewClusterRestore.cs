@@ -109,6 +109,7 @@ internal static class NewClusterRestore
         spec.Storage.StartAt(source.Status?.StorageSize);
         (spec.Gateway, spec.SleepAfter, spec.PointInTimeReplicas, spec.Export, spec.Upgrade) = (null, null, null, null, null);
         spec.RemovePeer();
+        spec.Branches = null;
         return spec;
     }
 

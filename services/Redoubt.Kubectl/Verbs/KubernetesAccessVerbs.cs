@@ -45,7 +45,7 @@ internal sealed class KubernetesAccessVerbs : AccessVerbs<KubernetesCall>
             throw CliException.Usage("A branch has no replica", "write --branch or --replica, not both.");
         }
 
-        var (cluster, found) = await call.ClusterOfAsync(branch);
+        var found = branch is null ? null : await call.BranchAsync(branch);
 
         // The branch's status is checked first, because a Secret with the branch's name may belong to something else.
         if (found is { Status: not { SecretName: not null, VolumeId: not null, Refusal: null } })
@@ -53,8 +53,14 @@ internal sealed class KubernetesAccessVerbs : AccessVerbs<KubernetesCall>
             throw new CliException($"{branch} takes no connections: {found.Status?.Message ?? "the operator has not reported on it yet"}");
         }
 
+        if (found?.IsCrossNamespace() == true)
+        {
+            return await PsqlInPodAsync(call, found, arguments);
+        }
+
+        var cluster = await call.ClusterAsync(found?.ClusterName());
         string name = branch ?? cluster.Name();
-        string psql = ChildProcess.Locate("psql", "install it: apt-get install postgresql-client, or brew install libpq");
+        string psql = LocatePsql();
         if (call.Has(_replica) && cluster.Spec.Replicas == 0 && cluster.Status?.IsStandby() != true)
         {
             throw new CliException($"{name} has no replica", $"add one: kubectl scale dbc {name} --replicas 1");
@@ -87,6 +93,20 @@ internal sealed class KubernetesAccessVerbs : AccessVerbs<KubernetesCall>
         string[] range = follow ? ["--tail=20", "--follow"] : ["--tail=-1"];
         var logs = call.Kubectl.Command(["logs", "--selector", selector, "--prefix", "--max-log-requests=100", .. range]);
         return await ChildProcess.RunAsync(logs, call.Signals);
+    }
+
+    private static string LocatePsql() =>
+        ChildProcess.Locate("psql", "install it: apt-get install postgresql-client, or brew install libpq");
+
+    /// <summary>Connects to the branch's own pod, because its gateways are in a namespace where the user may have no right.</summary>
+    private async Task<int> PsqlInPodAsync(KubernetesCall call, DatabaseBranch branch, string[] arguments)
+    {
+        string psql = LocatePsql();
+        var api = await call.ApiAsync();
+        string pod = await BranchWake.RunAsync(api, branch.Name(), call.Deadline);
+        string secret = $"{branch.Name()}-{(call.Has(_superuser) ? "superuser" : "app")}";
+        using var tunnel = await DatabaseTunnel.OpenToPodAsync(api, call.Kubectl, branch, secret, pod, call.Deadline);
+        return await ChildProcess.RunAsync(tunnel.Client(psql, arguments), call.Signals);
     }
 
     private static string PointInTimeService(DatabaseCluster cluster, string entry) =>

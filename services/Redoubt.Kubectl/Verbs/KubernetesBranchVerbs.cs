@@ -18,6 +18,7 @@ internal sealed partial class KubernetesBranchVerbs : BranchVerbs<KubernetesCall
     public KubernetesBranchVerbs()
     {
         Find("branch").Explain("create and reset return when clients can connect with the Secret NAME-app.", timeout: "30m");
+        Find("branch create").Explain("For a cluster in another namespace, write --cluster NAMESPACE/NAME.");
         Find("branch reset").With(Script, ScriptDatabase)
             .Explain("The time of --expires starts again. A reset that fails or has not begun by --timeout is withdrawn.");
         Find("branch detach").Explain("Run it again after an interruption.");
@@ -35,15 +36,20 @@ internal sealed partial class KubernetesBranchVerbs : BranchVerbs<KubernetesCall
 
     protected override async Task<Report> ListAsync(KubernetesCall call)
     {
-        var branches = await call.OfClusterAsync(await (await call.ApiAsync()).BranchesAsync(), b => b.Spec.Cluster);
+        var all = await (await call.ApiAsync()).BranchesAsync();
+        var branches = IsQualified(call.ClusterName)
+            ? [.. all.Where(b => $"{b.ClusterNamespace()}/{b.ClusterName()}" == call.ClusterName)]
+            : await call.OfClusterAsync(all, b => b.ClusterReference());
         return new Report(branches, Format(branches));
     }
 
     protected override async Task<Report> CreateAsync(KubernetesCall call, NewBranch branch)
     {
         var spec = SpecOf(branch);
-        var (cluster, _) = await call.ClusterOfAsync(branch.Parent);
-        await (await OperationsAsync(call)).CreateAsync(branch.Name, cluster, spec with { Cluster = cluster.Name() });
+        var parent = branch.Parent is null ? null : await call.BranchAsync(branch.Parent);
+        string? named = call.ClusterName ?? parent?.ClusterReference();
+        var cluster = IsQualified(named) ? null : await call.ClusterAsync(named);
+        await (await OperationsAsync(call)).CreateAsync(branch.Name, cluster, spec with { Cluster = cluster?.Name() ?? named! });
         return new Report(await call.BranchAsync(branch.Name));
     }
 
@@ -73,6 +79,9 @@ internal sealed partial class KubernetesBranchVerbs : BranchVerbs<KubernetesCall
         await (await OperationsAsync(call)).DetachAsync(await call.BranchAsync(name), cluster);
         return 0;
     }
+
+    /// <summary>A cluster that is named with its namespace is not read, because the user may have no right there.</summary>
+    private static bool IsQualified(string? cluster) => cluster?.Contains('/', StringComparison.Ordinal) == true;
 
     private static async Task<BranchOperations> OperationsAsync(KubernetesCall call) => new(await call.ApiAsync(), call.Deadline);
 

@@ -34,7 +34,7 @@ internal sealed class KubernetesSource(KubernetesCall call, ClusterApi api, stri
     public async Task<IReadOnlyList<BranchView>> ReadBranchesAsync(CancellationToken cancellation)
     {
         using var deadline = call.Deadline.Anew(cancellation);
-        return [.. (await api.Until(deadline).BranchesAsync()).Where(branch => branch.Spec.Cluster == name).Select(ResourceViews.Of)];
+        return [.. (await api.Until(deadline).BranchesAsync()).Where(b => b.ClusterReference() == name).Select(ResourceViews.Of)];
     }
 
     public async Task<IReadOnlyList<SnapshotView>> ReadSnapshotsAsync(CancellationToken cancellation)
