@@ -61,7 +61,15 @@ public sealed class ManifestReaderTests : IDisposable
         "spec.storage.autoGrow (here: grow the file system, which needs no restart).",
         KubernetesOnly.In(Read("{storage: {autoGrow: {limit: 1Ti}}}")));
 
+    [Fact]
+    public void Other_namespaces_are_named_as_not_applied() => Assert.EndsWith(
+        "spec.branches.",
+        KubernetesOnly.In(Read("{branches: {namespaceSelector: {matchLabels: {a: b}, matchExpressions: [{key: c, operator: Exists}]}}}")),
+        StringComparison.Ordinal);
+
     [Theory]
+    [InlineData("{branches: {namespaces: [a]}, postgres: {pgHBA: [host all all all md5]}}", 4, "write scram-sha-256 for md5")]
+    [InlineData("{branches: {namespaces: [a]}, postgres: {pgHBA: [hostssl all all all cert]}}", 4, "clientCASecretName")]
     [InlineData("{storage: {autoGrow: {limit: 1Gi}}}", 4, "write a limit of at least that size")]
     [InlineData("{storage: {autoGrow: {limit: lots}}}", 4, "spec.storage.autoGrow.limit")]
     [InlineData("{storage: {autoGrow: {step: 50%}}}", 4, "limit")]

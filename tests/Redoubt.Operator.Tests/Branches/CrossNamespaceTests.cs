@@ -6,6 +6,7 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Runtime;
+using Redoubt.Operator.Tests.Chart;
 using Redoubt.Operator.Tests.Runtime;
 using Redoubt.Protocol.Tls;
 
@@ -106,6 +107,7 @@ public sealed class CrossNamespaceTests
         await RunAsync(1, "remove spec.backup", "branch backup child");
         await RunAsync(1, "cannot be detached", "branch detach child --as own");
         await RunAsync(1, "needs rights in the namespace of default/demo", "diff --branch child");
+        Assert.Equal("pod/child-branch-1 app require", await PsqlAsync(plugin, "child"));
 
         harness.Apply("{storage: {copies: 1}, bootstrap: {branch: {name: child}}}", "own", "named");
         await harness.UntilAsync(
@@ -154,6 +156,28 @@ public sealed class CrossNamespaceTests
         harness.Apply(Allowing);
         await harness.ReadyAsync();
         return harness;
+    }
+
+    /// <summary>Runs <c>psql</c> with stand-ins for it and for the port-forward, because no kubelet runs here.</summary>
+    /// <returns>What was forwarded to, and the user, the TLS mode and the options that psql got.</returns>
+    private static async Task<string> PsqlAsync(PluginRunner plugin, string branch)
+    {
+        await File.WriteAllTextAsync(Path.Combine(plugin.Folder, "psql"), "#!/bin/sh\necho $(cat target) $PGUSER $PGSSLMODE $PGOPTIONS\n");
+        await File.WriteAllTextAsync(Path.Combine(plugin.Folder, "kubectl"), $"""
+            #!/bin/sh
+            case "$*" in
+              *port-forward*) echo "$*" | grep -o 'pod/[^ ]*' >target; echo 'Forwarding from 127.0.0.1:1 -> 5432' ;;
+              *) exec '{plugin.Kubectl}' "$@" ;;
+            esac
+
+            """);
+        await Tools.RunAsync("chmod", plugin.Folder, null, "+x", "psql", "kubectl");
+        string[] standIns = [$"KUBECTL={plugin.Folder}/kubectl", $"PATH={plugin.Folder}:{Environment.GetEnvironmentVariable("PATH")}"];
+        var (status, output, errors) = await Tools.RunAsync(
+            "env", plugin.Folder, null,
+            [.. plugin.Command[..^2], .. standIns, .. plugin.Command[^2..], "psql", "--branch", branch, "-n", "named"]);
+        Assert.True(status == 0, errors);
+        return output.Trim();
     }
 
     private static void Label(OperatorHarness harness, string ns, string team) =>
