@@ -1,5 +1,4 @@
 using System.Text;
-using k8s;
 using k8s.Models;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Resources;
