@@ -38,6 +38,7 @@ public static class Phases
         [InventoryPlan.Lost] = "data lost",
         ["LimitRange"] = "limits",
         ["NameTaken"] = "name taken",
+        ["NamespaceNotWatched"] = "namespace",
         ["NamespaceTerminating"] = "namespace",
         ["NodeLost"] = "node",
         ["NodeNotReady"] = "node",

@@ -23,6 +23,9 @@ internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options, str
 
     public string Image => heldImage ?? pool.Spec.Image ?? options.StorageImage;
 
+    /// <inheritdoc cref="PoolView.BranchPeers"/>
+    public IReadOnlyList<V1NetworkPolicyPeer> BranchPeers { get; init; } = [];
+
     private string Shared => PoolNames.Shared(pool.Name());
 
     private V1LabelSelector Pods => PoolNames.Selector(pool.Name(), PoolNames.Role);
@@ -161,7 +164,7 @@ internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options, str
             [manager, new() { NamespaceSelector = users, PodSelector = PoolNames.In(Names.ManagedByLabel, [Names.ManagedBy]) }];
         return PolicyBuilder.Ingress(
             Metadata(name, role: role), PoolNames.Selector(pool.Name(), role),
-            PolicyBuilder.From(ports.Tls, callers), PolicyBuilder.From(ports.Http, [manager, .. prometheus]), more);
+            PolicyBuilder.From(ports.Tls, [.. callers, .. BranchPeers]), PolicyBuilder.From(ports.Http, [manager, .. prometheus]), more);
     }
 
     public PodMonitor Monitor()

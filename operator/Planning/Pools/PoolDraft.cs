@@ -17,7 +17,8 @@ internal sealed class PoolDraft
 
     public PoolDraft(PoolView view)
     {
-        (View, Builder) = (view, new NodeBuilder(view.Pool, view.Options, view.Hold?.StorageImage));
+        View = view;
+        Builder = new NodeBuilder(view.Pool, view.Options, view.Hold?.StorageImage) { BranchPeers = view.BranchPeers };
         Rollout = new RolloutGate(view.Hold);
         Admission = new ClaimAdmission(view);
         _claims = view.Claims.Where(Admission.Counts).ToDictionary(ObjectKey.Of);

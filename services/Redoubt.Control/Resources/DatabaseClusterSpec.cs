@@ -92,6 +92,9 @@ public sealed class DatabaseClusterSpec
     /// <summary>The history window; null: storage keeps past states for about a minute.</summary>
     [JsonPropertyName("history")] public HistorySpec? History { get; set; }
 
+    /// <summary>The other namespaces that may have branches of the cluster; null: none.</summary>
+    [JsonPropertyName("branches")] public BranchAccessSpec? Branches { get; set; }
+
     /// <summary><see cref="Retention"/> in hours; null without one.</summary>
     public int? RetentionHours() => Retention is null ? null : (int)Duration.Parse(Retention).Length.TotalHours;
 
@@ -101,12 +104,13 @@ public sealed class DatabaseClusterSpec
     /// <summary>The parsed <see cref="SleepAfter"/>; null if that is not set.</summary>
     public TimeSpan? SleepDelay() => SleepAfter is null ? null : Duration.Parse(SleepAfter).Length;
 
-    /// <summary>Clears the members that name Secrets and Services. A copy of a cluster gets its own passwords and addresses.</summary>
+    /// <summary>Clears the members that give access. A copy of a cluster gets its own passwords, Services and allowed namespaces.</summary>
     internal void RemoveAccess()
     {
         SuperuserSecret = null;
         Database.PasswordSecret = null;
         Services = null;
+        Branches = null;
         foreach (var role in Roles ?? [])
         {
             role.PasswordSecret = null;
