@@ -87,8 +87,18 @@ spec:
               message: spec.retention says how long an archive is kept, and there is none; write spec.objectStore, or remove retention
             - rule: '!has(self.spec.bootstrap.restore) || !has(self.spec.bootstrap.restore.follow) || !self.spec.bootstrap.restore.follow || has(self.spec.promote) || has(self.spec.peer) || !has(self.spec.sleepAfter)'
               message: a standby cluster (spec.bootstrap.restore.follow) replays its archive all the time and cannot sleep; remove spec.sleepAfter until spec.promote is set
-            - rule: (self.spec.bootstrap.initdb == oldSelf.spec.bootstrap.initdb && has(self.spec.bootstrap.restore) == has(oldSelf.spec.bootstrap.restore) && (!has(self.spec.bootstrap.restore) || self.spec.bootstrap.restore == oldSelf.spec.bootstrap.restore) && has(self.spec.bootstrap.snapshot) == has(oldSelf.spec.bootstrap.snapshot) && (!has(self.spec.bootstrap.snapshot) || self.spec.bootstrap.snapshot == oldSelf.spec.bootstrap.snapshot) && has(self.spec.bootstrap.branch) == has(oldSelf.spec.bootstrap.branch) && (!has(self.spec.bootstrap.branch) || self.spec.bootstrap.branch == oldSelf.spec.bootstrap.branch)) || !has(oldSelf.status) || !has(oldSelf.status.lastGoodComputeImage)
+            - rule: (self.spec.bootstrap.initdb.encoding == oldSelf.spec.bootstrap.initdb.encoding && has(self.spec.bootstrap.initdb.locale) == has(oldSelf.spec.bootstrap.initdb.locale) && (!has(self.spec.bootstrap.initdb.locale) || self.spec.bootstrap.initdb.locale == oldSelf.spec.bootstrap.initdb.locale) && has(self.spec.bootstrap.initdb.localeProvider) == has(oldSelf.spec.bootstrap.initdb.localeProvider) && (!has(self.spec.bootstrap.initdb.localeProvider) || self.spec.bootstrap.initdb.localeProvider == oldSelf.spec.bootstrap.initdb.localeProvider) && has(self.spec.bootstrap.initdb.providerLocale) == has(oldSelf.spec.bootstrap.initdb.providerLocale) && (!has(self.spec.bootstrap.initdb.providerLocale) || self.spec.bootstrap.initdb.providerLocale == oldSelf.spec.bootstrap.initdb.providerLocale) && has(self.spec.bootstrap.restore) == has(oldSelf.spec.bootstrap.restore) && (!has(self.spec.bootstrap.restore) || self.spec.bootstrap.restore == oldSelf.spec.bootstrap.restore) && has(self.spec.bootstrap.snapshot) == has(oldSelf.spec.bootstrap.snapshot) && (!has(self.spec.bootstrap.snapshot) || self.spec.bootstrap.snapshot == oldSelf.spec.bootstrap.snapshot) && has(self.spec.bootstrap.branch) == has(oldSelf.spec.bootstrap.branch) && (!has(self.spec.bootstrap.branch) || self.spec.bootstrap.branch == oldSelf.spec.bootstrap.branch)) || !has(oldSelf.status) || !has(oldSelf.status.lastGoodComputeImage)
               message: spec.bootstrap cannot change once the database was created; make a new cluster and move the data with spec.bootstrap.import or pg_dump
+            - rule: "!has(self.spec.roles) || self.spec.roles.all(r, r.name != self.spec.database.owner || !has(r.ensure) || r.ensure != 'absent')"
+              message: spec.roles cannot drop the role of spec.database.owner; remove its entry, or drop the role by SQL
+            - rule: "!has(self.spec.roles) || self.spec.roles.all(r, r.name != self.spec.database.owner || !(has(r.comment) || has(r.passwordSecret) || (has(r.disablePassword) && r.disablePassword)))"
+              message: the role of spec.database.owner has Redoubt's own comment, and the password of spec.database; remove comment, passwordSecret and disablePassword from its entry in spec.roles, and write spec.database.passwordSecret if you have a Secret
+            - rule: "!has(self.spec.databases) || self.spec.databases.all(d, !(d.name == self.spec.database.name || d.name == 'postgres') || ((!has(d.ensure) || d.ensure != 'absent') && (!has(d.allowConnections) || d.allowConnections)))"
+              message: spec.databases cannot drop or close the application's database or postgres; remove ensure and allowConnections from that entry
+            - rule: self.spec.bootstrap.initdb.encoding.matches('(?i)^(utf_?8|unicode|sql_?ascii)$') || (self.spec.database.name.matches('^[ -~]+$') && self.spec.database.owner.matches('^[ -~]+$'))
+              message: spec.database.name and spec.database.owner may have other characters than ASCII only with the encoding UTF8; write names such as my-app, or remove spec.bootstrap.initdb.encoding
+            - rule: "has(self.status) || !has(self.spec.bootstrap.__import__) || !(has(self.spec.bootstrap.initdb.postInitSQL) || has(self.spec.database.postInitSQL) || (has(self.spec.databases) && self.spec.databases.exists(d, has(d.postInitSQL))))"
+              message: spec.bootstrap.import needs an empty cluster, and postInitSQL never runs on imported data; remove postInitSQL
             # import is a reserved word of CEL, so rules write __import__.
             - rule: '!has(self.spec.bootstrap.__import__) || !(has(self.spec.bootstrap.restore) || has(self.spec.bootstrap.snapshot) || has(self.spec.bootstrap.branch))'
               message: spec.bootstrap.import needs an empty cluster; remove restore, snapshot and branch, or import
@@ -258,9 +268,15 @@ spec:
                       minLength: 1
                       maxLength: 63
                       x-kubernetes-validations:
-                        - &identifierForm
-                          rule: self.matches(r'^[a-z_][a-z0-9_]*$')
-                          message: write lower-case letters, digits and underscores, and no digit first
+                        - &trimmedNameForm
+                          rule: self.matches(r'^[^\p{Cc}\p{Z}]([^\p{Cc}]*[^\p{Cc}\p{Z}])?$')
+                          message: write a name without control characters and without a space at either end, for example my-app
+                        - &nameLength
+                          rule: size(bytes(self)) <= 63
+                          message: PostgreSQL's names have at most 63 bytes of UTF-8; write a shorter name
+                        - &nameInUri
+                          rule: "!(self in ['.', '..'])"
+                          message: a URI cannot name the databases . and ..; write another name, for example app
                         - rule: self == oldSelf
                           message: spec.database.name cannot change; make another database with CREATE DATABASE, or rename it with ALTER DATABASE
                         - rule: "!(self in ['postgres', 'template0', 'template1'])"
@@ -272,7 +288,13 @@ spec:
                       minLength: 1
                       maxLength: 63
                       x-kubernetes-validations:
-                        - *identifierForm
+                        - *trimmedNameForm
+                        - *nameLength
+                        - &reservedRole
+                          rule: "!(self in ['public', 'none'])"
+                          message: PostgreSQL reserves the role names public and none; write another name, for example app
+                        - rule: "!self.startsWith('/')"
+                          message: spec.database.owner begins with a slash, which pg_hba.conf takes for a regular expression; write for example app
                         - rule: self == oldSelf
                           message: spec.database.owner cannot change; make another role with CREATE ROLE and give it the database with ALTER DATABASE … OWNER TO
                         - rule: self != 'postgres' && !self.startsWith('pg_')
@@ -298,10 +320,61 @@ spec:
                           minLength: 1
                           maxLength: 253
                     extensions:
-                      description: Extensions to create in the application's database. The status reports those that the image lacks.
+                      description: Extensions of the application's database, each as a name or an object. The status reports those that the image lacks, and entries with an unknown key.
                       type: array
                       maxItems: 50
-                      items: {type: string, minLength: 1, maxLength: 63}
+                      # No type means "a string or an object", so no rule can read an entry. DatabaseExtensionConverter checks the rest.
+                      items: &databaseExtension
+                        x-kubernetes-preserve-unknown-fields: true
+                        minLength: 1
+                        maxLength: 63
+                        required: [name]
+                        properties:
+                          name: {description: Name of the extension., type: string, minLength: 1, maxLength: 63}
+                          version:
+                            description: Version to install or update to, in quotes. By default, a new extension gets its default version and is never updated.
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                          schema:
+                            description: Schema of the extension's objects, which must exist or be declared. Defaults to the one that the extension requires, or else public.
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                          ensure:
+                            description: absent drops the extension, unless other objects depend on it. Defaults to present.
+                            type: string
+                            enum: [present, absent]
+                    schemas: &schemas
+                      description: Schemas of the database. Removing an entry does not drop the schema.
+                      type: array
+                      maxItems: 50
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys: [name]
+                      items:
+                        type: object
+                        required: [name]
+                        properties:
+                          name:
+                            description: Name of the schema.
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                            x-kubernetes-validations: [*nameLength]
+                          owner:
+                            description: Role that owns the schema. By default, a new schema gets the database's owner.
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                          ensure:
+                            description: absent drops the schema if it is empty. Defaults to present.
+                            type: string
+                            enum: [present, absent]
+                    postInitSQL: &postInitSQL
+                      description: SQL statements that the superuser runs once, as one transaction, after Redoubt has created the database with its schemas and extensions. They never run on existing, restored or imported data.
+                      type: array
+                      maxItems: 100
+                      items: {type: string, minLength: 1, maxLength: 65536}
                 superuserSecret:
                   description: Your own Secret with the password of the superuser postgres. Redoubt follows its changes and never writes to it. By default, Redoubt generates a password.
                   type: object
@@ -316,6 +389,9 @@ spec:
                   items:
                     type: object
                     required: [name]
+                    x-kubernetes-validations:
+                      - rule: "!has(self.passwordSecret) || !has(self.disablePassword) || !self.disablePassword"
+                        message: a role in spec.roles has both passwordSecret and disablePassword; remove one of them
                     properties:
                       name:
                         description: Name of the role.
@@ -323,7 +399,11 @@ spec:
                         minLength: 1
                         maxLength: 63
                         x-kubernetes-validations:
-                          - *identifierForm
+                          - &nameForm
+                            rule: self.matches(r'^[^\p{Cc}]+$')
+                            message: write a name without line breaks or other control characters, for example my-app
+                          - *nameLength
+                          - *reservedRole
                           - rule: self != 'postgres' && !self.startsWith('pg_')
                             message: a role in spec.roles is one of PostgreSQL's own; write another name, for example reporting
                       login:
@@ -335,6 +415,27 @@ spec:
                         type: array
                         maxItems: 20
                         items: {type: string, minLength: 1, maxLength: 63}
+                      superuser: {description: Whether the role is a superuser., type: boolean}
+                      createdb: {description: Whether the role can create databases., type: boolean}
+                      createrole: {description: Whether the role can create and manage roles., type: boolean}
+                      inherit:
+                        description: Whether the role has the privileges of the roles in memberOf without SET ROLE. PostgreSQL's default is true.
+                        type: boolean
+                      replication: {description: Whether the role can open replication connections and manage slots., type: boolean}
+                      bypassrls: {description: Whether the role bypasses row-level security., type: boolean}
+                      connectionLimit: &connectionLimit
+                        description: Maximum number of concurrent connections to each server. -1, PostgreSQL's default, means no limit.
+                        type: integer
+                        format: int32
+                        minimum: -1
+                      validUntil:
+                        description: Time at which the role's password expires, or infinity.
+                        type: string
+                        maxLength: 40
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^(infinity|[0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9]{2}:[0-9]{2}:[0-9]{2}(\.[0-9]+)?(Z|[-+][0-9]{2}(:[0-9]{2})?))$')
+                            message: write a time with its zone, such as 2030-01-01T00:00:00Z, or infinity
+                      comment: {description: Comment on the role., type: string, maxLength: 1024}
                       ensure:
                         description: absent drops the role. Defaults to present.
                         type: string
@@ -379,7 +480,9 @@ spec:
                         minLength: 1
                         maxLength: 63
                         x-kubernetes-validations:
-                          - *identifierForm
+                          - *nameForm
+                          - *nameLength
+                          - *nameInUri
                           - rule: "!(self in ['template0', 'template1'])"
                             message: a database in spec.databases is one of PostgreSQL's own; write another name, for example analytics
                       owner:
@@ -388,10 +491,32 @@ spec:
                         minLength: 1
                         maxLength: 63
                       extensions:
-                        description: Extensions to create in the database.
+                        description: Extensions of the database, each as a name or an object.
                         type: array
                         maxItems: 50
-                        items: {type: string, minLength: 1, maxLength: 63}
+                        items: *databaseExtension
+                      schemas: *schemas
+                      postInitSQL: *postInitSQL
+                      ensure:
+                        description: absent drops the database with all its data, once it has no sessions. Defaults to present.
+                        type: string
+                        enum: [present, absent]
+                      template:
+                        description: Database that is copied when this one is created. Defaults to template1, or to template0 with an encoding or a locale.
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                      encoding: {description: Encoding of a new database., type: string, minLength: 1, maxLength: 32}
+                      locale: {description: Default of the other locale fields of a new database., type: string, minLength: 1, maxLength: 128}
+                      localeProvider: {description: Locale provider of a new database., type: string, enum: [libc, icu, builtin]}
+                      localeCollate: {description: LC_COLLATE of a new database., type: string, minLength: 1, maxLength: 128}
+                      localeCType: {description: LC_CTYPE of a new database., type: string, minLength: 1, maxLength: 128}
+                      icuLocale: {description: Locale of a new database with the provider icu., type: string, minLength: 1, maxLength: 128}
+                      icuRules: {description: Additional collation rules for the provider icu., type: string, minLength: 1, maxLength: 4096}
+                      builtinLocale: {description: Locale of a new database with the provider builtin., type: string, minLength: 1, maxLength: 128}
+                      isTemplate: {description: Whether every role with createdb can copy the database., type: boolean}
+                      allowConnections: {description: Whether anybody can connect to the database. PostgreSQL's default is true., type: boolean}
+                      connectionLimit: *connectionLimit
                 compute:
                   description: The compute pods, which run PostgreSQL. Their disks are only a cache.
                   type: object
@@ -1096,6 +1221,11 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[-A-Za-z0-9_.@=;]+$')
                               message: write a locale such as de-DE
+                        postInitSQL:
+                          description: Like spec.database.postInitSQL, but for the database postgres, and before it. Unlike the other fields, it can be corrected later.
+                          type: array
+                          maxItems: 100
+                          items: {type: string, minLength: 1, maxLength: 65536}
                       x-kubernetes-validations:
                         - rule: has(self.providerLocale) == (has(self.localeProvider) && self.localeProvider != 'libc')
                           message: spec.bootstrap.initdb.providerLocale goes with localeProvider icu or builtin; write both or remove both

@@ -142,7 +142,7 @@ public sealed partial class AdmissionTests : IAsyncLifetime
     [InlineData("{objectStore: {url: 'gs://backups', region: r}}", "write s3://bucket/prefix")]
     [InlineData("{objectStore: {url: 's3://backups', endpoint: 'minio:9000'}}", "such as https://minio")]
     [InlineData("{retention: 4w, objectStore: {url: 's3://backups', region: r}}", "such as 35d or 12h")]
-    [InlineData("{roles: [{name: my-role}]}", "digits and underscores")]
+    [InlineData("{roles: [{name: \"a\\nb\"}]}", "without line breaks")]
     [InlineData("{restoreTo: {id: a, time: '2027-01-04 21:00:00'}}", "a time with its zone")]
     public void A_value_of_the_wrong_form_gets_a_sentence_and_no_regular_expression(string spec, string advice)
     {
@@ -220,6 +220,32 @@ public sealed partial class AdmissionTests : IAsyncLifetime
         harness.Registry.SetStatusForTest(harness.ClusterType, cluster, new System.Text.Json.Nodes.JsonObject { ["lastGoodComputeImage"] = "redoubt-compute:1-pg17" });
         Assert.Contains("cannot change once", Assert.Throws<ApiException>(() => harness.Apply("{}")).Message, StringComparison.Ordinal);
         harness.Apply("{bootstrap: {initdb: {localeProvider: icu, providerLocale: de-DE}}, paused: true}");
+    }
+
+    [Fact]
+    public void First_SQL_may_be_corrected_after_the_database_was_made_and_is_refused_beside_an_import()
+    {
+        harness.Apply("{bootstrap: {initdb: {postInitSQL: [SELCT 1]}}}");
+        var cluster = harness.Registry.Get(harness.ClusterType, "default", "demo");
+        harness.Registry.SetStatusForTest(harness.ClusterType, cluster, new System.Text.Json.Nodes.JsonObject { ["lastGoodComputeImage"] = "redoubt-compute:1-pg17" });
+        harness.Apply("{bootstrap: {initdb: {postInitSQL: [SELECT 1]}}}");
+        var refusal = Assert.Throws<ApiException>(
+            () => harness.Apply("{bootstrap: {import: {secretName: old}}, database: {postInitSQL: [SELECT 1]}}", "other"));
+        Assert.Contains("never runs on imported data", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Odd_names_are_taken_and_no_entry_of_extensions_keeps_the_operator_from_reading_the_cluster()
+    {
+        harness.Apply("""
+            {database: {name: my-app, owner: Köln, extensions: [a, {name: b, version: '1'}, {name: c, shema: d}, 7, [e]]},
+             roles: [{name: dev@example.com}]}
+            """);
+        var declared = DeclaredObjects.Parse(DeclaredObjects.Of(harness.Cluster()!.Spec)!.ToJson()).Databases![0].Extensions!;
+        Assert.Equal([new() { Name = "a" }, new() { Name = "b", Version = "1" }], declared.Where(entry => entry.Problem is null));
+        Assert.Contains("unknown key 'shema'", declared[2].Problem, StringComparison.Ordinal);
+        var refusal = Assert.Throws<ApiException>(() => harness.Apply("{database: {extensions: [{name: a, version: 1.5}]}}", "other"));
+        Assert.Contains("extensions[0].version", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -79,7 +79,7 @@ public sealed class SchemaTests
         }
         else if ((bool?)schema["x-kubernetes-preserve-unknown-fields"] == true)
         {
-            Expect(type == typeof(IDictionary<string, JsonElement>));
+            Expect(type == (kind is null ? typeof(DatabaseExtensionSpec) : typeof(IDictionary<string, JsonElement>)));
         }
         else if (kind is "integer")
         {

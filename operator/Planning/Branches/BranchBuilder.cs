@@ -67,6 +67,8 @@ public static class BranchBuilder
         spec.Tls = new TlsSpec();
         spec.Compute.PodTemplate = null;
         (spec.Roles, spec.Databases, spec.Database.Extensions, spec.ServiceAccountAnnotations) = (null, null, null, null);
+        spec.Database.Schemas = null;
+        spec.Database.PostInitSql = null;
         if (branch.Spec.Compute.Resources is { } resources)
         {
             spec.Compute.Resources = resources;

@@ -133,7 +133,7 @@ public static class HistoryPodBuilder
             LivePort = Ports.Postgres,
             LivePasswordFile = $"{LiveFolder}/{PasswordFile}",
             LiveTlsDir = LiveFolder,
-            Database = cluster.Spec.Database.Name,
+            Database = PodParts.Literal(cluster.Spec.Database.Name),
         }.ToVariables(),
     ];
 

@@ -66,6 +66,9 @@ public static class PodParts
 
     public static IEnumerable<V1EnvVar> Env(IEnumerable<KeyValuePair<string, string>> variables) => variables.Select(v => Env(v.Key, v.Value));
 
+    /// <summary>A user's text as a variable's value. The kubelet would otherwise expand <c>$(NAME)</c> and <c>$$</c> in it.</summary>
+    public static string Literal(string text) => text.Replace("$", "$$", StringComparison.Ordinal);
+
     /// <summary>The variables of <c>spec.settings</c> that a kind of process reads.</summary>
     public static IEnumerable<V1EnvVar> Tuning(DatabaseCluster cluster, string kind) => Env(TuningVariables.For(kind, cluster.Spec.Settings));
 

@@ -52,6 +52,8 @@ public static class ScratchClusterBuilder
         // The scratch cluster has the source's data and passwords, so it admits no client. It needs no alerts either.
         spec.Postgres.PgHba = ["host all all all reject"];
         (spec.Roles, spec.Databases) = (null, null);
+        spec.Database.Schemas = null;
+        spec.Database.PostInitSql = null;
         (spec.Tls, spec.Monitoring) = (new TlsSpec(), new MonitoringSpec());
         (spec.Gateway, spec.SleepAfter, spec.PointInTimeReplicas) = (null, null, null);
 

@@ -169,9 +169,8 @@ internal sealed class StreamBuilder
             Drop = Drops ? true : null,
         };
 
-        // Dollar signs in the definition are doubled, or the kubelet would expand $(NAME) and $$ in a table's name.
         var variables = settings.ToVariables().Select(v => PodParts.Env(
-            v.Key, v.Key == Variables.StreamDefinition ? v.Value.Replace("$", "$$", StringComparison.Ordinal) : v.Value));
+            v.Key, v.Key == Variables.StreamDefinition ? PodParts.Literal(v.Value) : v.Value));
         return PodParts.Server(_cluster) with
         {
             Name = Names.Stream,

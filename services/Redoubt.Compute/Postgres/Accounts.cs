@@ -94,7 +94,7 @@ internal sealed class Accounts(ComputeOptions options, AppliedFacts applied)
         ];
         foreach (string file in Directory.Exists(options.RolePasswordsDir) ? Directory.GetFiles(options.RolePasswordsDir) : [])
         {
-            given.Add((await FindAsync(connection, "rolname = $1", Path.GetFileName(file), cancellationToken).ConfigureAwait(false), file));
+            given.Add((await FindAsync(connection, "rolname = $1", Control.Postgres.RolePasswordFile.RoleOf(Path.GetFileName(file)), cancellationToken).ConfigureAwait(false), file));
         }
 
         var differing = new List<string>();

@@ -76,9 +76,13 @@ public sealed class AgentLogin(ServerFiles files, int port, CatalogNames names)
     public Task<NpgsqlConnection> OpenInAsync(string database, CancellationToken cancellationToken) =>
         ConnectAsync(_role, database, cancellationToken);
 
-    private Task<NpgsqlConnection> ConnectAsync(string role, string database, CancellationToken cancellationToken)
+    /// <summary>Like <see cref="OpenInAsync"/>, but errors have their DETAIL. It may quote rows, so show it with care.</summary>
+    public Task<NpgsqlConnection> OpenWithDetailsAsync(string database, CancellationToken cancellationToken) =>
+        ConnectAsync(_role, database, cancellationToken, ";Include Error Detail=true");
+
+    private Task<NpgsqlConnection> ConnectAsync(string role, string database, CancellationToken cancellationToken, string moreSettings = "")
     {
-        var connection = new NpgsqlConnection(ConnectionString(role, database));
+        var connection = new NpgsqlConnection(ConnectionString(role, database) + moreSettings);
         return files.OwnSessions.CountAsync(() => connection.SetUpAsync(() => connection.OpenAsync(cancellationToken)));
     }
 

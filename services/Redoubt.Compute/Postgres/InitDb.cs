@@ -1,5 +1,6 @@
 using System.Text;
 using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Declared;
 using Redoubt.Postgres;
 using Redoubt.Processes;
 using Redoubt.Wal;
@@ -56,6 +57,14 @@ public sealed class InitDb(ComputeOptions options, OsAccount account)
         if (options.AppDatabase is { } database && !OwnDatabases.Contains(database))
         {
             sql.Append(Sql.Command($"CREATE DATABASE {Quote.Name(database)}{(hasRole ? $" OWNER {Quote.Name(options.AppUser!)}" : "")}"));
+        }
+
+        foreach (var declared in DeclarationFile.Read(options.DeclaredFile).Declared.Databases ?? [])
+        {
+            if (declared.PostInitSql is [_, ..])
+            {
+                sql.Append(Sql.Command(PostInitSql.MarkNew(declared.Name, options.Volume)));
+            }
         }
 
         return sql.ToString();

@@ -23,7 +23,7 @@ public sealed class SingleUser(ServerProgram program)
             string[] arguments =
             [
                 "--single", "-j", "-D", data, "-c", "exit_on_error=on", "-c", "log_line_prefix=", "-c", "log_min_messages=warning",
-                .. SessionSettings.ForSingleUser(), database,
+                .. SessionSettings.ForSingleUser(), "--", database, // a name may begin with a dash
             ];
             var (status, error, _) = await program.RunAsync("postgres", arguments, sql, environment, cancellationToken).ConfigureAwait(false);
             if (status == 0)

@@ -11,5 +11,9 @@ public sealed class ApplicationDatabaseSpec
     /// <summary>The source of the owner's password; null: Redoubt generates one.</summary>
     [JsonPropertyName("passwordSecret")] public PasswordSecretSpec? PasswordSecret { get; set; }
 
-    [JsonPropertyName("extensions")] public IList<string>? Extensions { get; set; }
+    [JsonPropertyName("extensions")] public IList<DatabaseExtensionSpec>? Extensions { get; set; }
+    [JsonPropertyName("schemas")] public IList<DatabaseSchemaSpec>? Schemas { get; set; }
+
+    /// <summary>Statements that run once in the database of a new cluster.</summary>
+    [JsonPropertyName("postInitSQL")] public IList<string>? PostInitSql { get; set; }
 }

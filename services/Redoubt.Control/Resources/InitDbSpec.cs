@@ -15,4 +15,7 @@ public sealed class InitDbSpec
 
     /// <summary>Locale of the provider <c>icu</c> or <c>builtin</c>.</summary>
     [JsonPropertyName("providerLocale")] public string? ProviderLocale { get; set; }
+
+    /// <summary>Statements that run once in the database <c>postgres</c>. Unlike the other fields, they can be corrected later.</summary>
+    [JsonPropertyName("postInitSQL")] public IList<string>? PostInitSql { get; set; }
 }

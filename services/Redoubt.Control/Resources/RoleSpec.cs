@@ -13,6 +13,17 @@ public sealed class RoleSpec
     /// <summary>Roles whose rights it has.</summary>
     [JsonPropertyName("memberOf")] public IList<string>? MemberOf { get; set; }
 
+    // The attributes of CREATE ROLE. Null leaves one to SQL.
+    [JsonPropertyName("superuser")] public bool? Superuser { get; set; }
+    [JsonPropertyName("createdb")] public bool? CreateDb { get; set; }
+    [JsonPropertyName("createrole")] public bool? CreateRole { get; set; }
+    [JsonPropertyName("inherit")] public bool? Inherit { get; set; }
+    [JsonPropertyName("replication")] public bool? Replication { get; set; }
+    [JsonPropertyName("bypassrls")] public bool? BypassRls { get; set; }
+    [JsonPropertyName("connectionLimit")] public int? ConnectionLimit { get; set; }
+    [JsonPropertyName("validUntil")] public string? ValidUntil { get; set; }
+    [JsonPropertyName("comment")] public string? Comment { get; set; }
+
     /// <summary><c>present</c>, or <c>absent</c> to drop the role; null: present.</summary>
     [JsonPropertyName("ensure")] public string? Ensure { get; set; }
 

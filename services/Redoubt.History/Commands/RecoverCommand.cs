@@ -58,7 +58,7 @@ internal static class RecoverCommand
             : RecoveryRun.RunAsync(past.Database(name), live, request, host, cancellation));
         string database = isDatabase ? report.Target : live.Name;
         string place = (request.Branch is null ? "" : $" --branch {UserText.ShellWord(request.Branch)}")
-            + (live.Name == context.DefaultDatabase ? "" : $" --database {UserText.Quote(live.Name)}");
+            + (live.Name == context.DefaultDatabase ? "" : $" --database {UserText.ShellWord(live.Name)}");
         if (report.WayBack is not null && place.Length > 0)
         {
             // Without these options, the advised command would mean a table of that name in the cluster or in the application's database.

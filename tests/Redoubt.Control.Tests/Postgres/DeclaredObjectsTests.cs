@@ -31,6 +31,6 @@ public class DeclaredObjectsTests
     [InlineData("null")]
     [InlineData("""{"roles": [null]}""")]
     [InlineData("""{"roles": [{"login": true}]}""")]
-    [InlineData("""{"databases": [{"name": "a", "extensions": [null]}]}""")]
+    [InlineData("""{"databases": [{"name": "a", "schemas": [null]}]}""")]
     public void A_document_without_a_name_is_refused(string json) => Assert.Throws<JsonException>(() => DeclaredObjects.Parse(json));
 }

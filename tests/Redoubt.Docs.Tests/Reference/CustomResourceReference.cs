@@ -59,6 +59,7 @@ internal static partial class CustomResourceReference
     {
         "array" => $"list of {TypeOf(field["items"])}",
         "object" when IsOpen(field) => "map",
+        null when IsOpen(field) => "string or object",
         null => "integer or string",
         var type => type,
     };
