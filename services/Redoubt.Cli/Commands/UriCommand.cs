@@ -52,6 +52,7 @@ internal static class UriCommand
                     $"There is no replica-{number}", "./redoubt replica list lists them.");
         var spec = ClusterSpec.Load(paths.Spec)!;
         user ??= ClusterLogins.Superuser;
-        return LocalDatabase.InDatabase(LocalDatabase.As(uri, user, new ClusterLogins(paths).PasswordOf(user, spec)), spec.AppDatabase);
+        uri = LocalDatabase.As(uri, user, new ClusterLogins(paths).PasswordOf(user, spec));
+        return LocalDatabase.InDatabase(uri, ClusterLogins.DatabaseOf(user, spec));
     }
 }

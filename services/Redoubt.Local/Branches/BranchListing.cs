@@ -49,7 +49,8 @@ internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, Bran
             _ when user == (record?.Role ?? cluster.AppUser) => record?.AppPassword,
             _ => new ClusterLogins(host.Paths).PasswordOf(user, cluster),
         };
-        return LocalDatabase.InDatabase(LocalDatabase.As(LocalDatabase.Uri($"{record?.Port ?? 0}"), user, password), cluster.AppDatabase);
+        string uri = LocalDatabase.As(LocalDatabase.Uri($"{record?.Port ?? 0}"), user, password);
+        return LocalDatabase.InDatabase(uri, ClusterLogins.DatabaseOf(user, cluster));
     }
 
     private async Task<ListedBranch> DescribeAsync(Branch branch, string? user, ClusterSpec cluster)

@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.RegularExpressions;
+using Redoubt.Control.Postgres;
+using Redoubt.Control.Resources;
 using Redoubt.Postgres.Queries;
 using Redoubt.Protocol.Tls;
 
@@ -52,6 +54,20 @@ internal sealed partial class ClusterLogins(ClusterPaths paths)
     public static string NewPassword() => RandomNumberGenerator.GetHexString(32, lowercase: true);
 
     public static string PassLine(string role, string password) => $"*:*:*:{Escape(role)}:{Escape(password)}\n";
+
+    /// <summary>The database in a role's URI: that of its <c>connectionSecret</c>, or else the application's.</summary>
+    public static string? DatabaseOf(string role, ClusterSpec spec)
+    {
+        // The superuser is never declared, and the typed spec is slow to load.
+        var declared = role == Superuser || !spec.Resource.Has("roles") ? null : spec.Resource.Value;
+        if (declared?.Roles?.FirstOrDefault(each => each.Name == role)?.ConnectionSecret is not { } secret)
+        {
+            return spec.AppDatabase;
+        }
+
+        var owned = declared.Databases?.FirstOrDefault(database => database.Owner == role && database.Ensure != Presence.Absent);
+        return secret.Database ?? owned?.Name ?? spec.AppDatabase;
+    }
 
     /// <summary>A role's password; null if no rule asks for one, or it is not known.</summary>
     public string? PasswordOf(string role, ClusterSpec spec) => PassFile is null ? null : Known(spec).GetValueOrDefault(role);
@@ -148,7 +164,7 @@ internal sealed partial class ClusterLogins(ClusterPaths paths)
         (string? Role, string File)[] files =
         [
             (Superuser, PasswordFile), (spec.AppUser, _secrets.AppPassword),
-            .. declared.Select(file => (Path.GetFileName(file), file)),
+            .. declared.Select(file => (RolePasswordFile.RoleOf(Path.GetFileName(file)), file)),
         ];
         return files.Select(each => (each.Role, Password: Plain(each.File))).Where(each => each is (not null, not null))
             .DistinctBy(each => each.Role).ToDictionary(each => each.Role!, each => each.Password!);

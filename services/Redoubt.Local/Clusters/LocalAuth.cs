@@ -1,4 +1,5 @@
 using Redoubt.Control.Values;
+using Redoubt.Postgres;
 
 namespace Redoubt.Local.Clusters;
 
@@ -25,7 +26,7 @@ internal static class LocalAuth
     /// <param name="ownRoles">Roles that have their own passwords in a branch. They always need them.</param>
     public static string Rules(ClusterSpec spec, params string[] ownRoles)
     {
-        string quoted = string.Join(',', ownRoles.Select(role => $"\"{role}\""));
+        string quoted = string.Join(',', ownRoles.Select(Quote.Name)); // pg_hba.conf doubles a quote, as SQL does
         return spec.Trusts ? (quoted.Length == 0 ? "" : PasswordRule(quoted)) + TrustRules : PasswordRule("all");
     }
 

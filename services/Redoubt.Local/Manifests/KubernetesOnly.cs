@@ -6,7 +6,7 @@ internal static class KubernetesOnly
     /// <summary>The fields that <c>up -f</c> applies, including their subfields, except those in <see cref="Alternatives"/>.</summary>
     private static readonly string[] Applied =
     [
-        "spec.tls.secretName", "spec.tls.clientCASecretName",
+        "spec.tls.secretName", "spec.tls.clientCASecretName", "spec.superuserSecret",
         "spec.postgres.version", "spec.postgres.parameters", "spec.postgres.pgHBA", "spec.database", "spec.roles", "spec.databases",
         "spec.compute.cacheSize", "spec.compute.prefetchMemory", "spec.replicas", "spec.storage.copies", "spec.storage.groups",
         "spec.bootstrap", "spec.objectStore", "spec.retention", "spec.sleepAfter", "spec.history",

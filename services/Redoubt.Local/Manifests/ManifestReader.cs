@@ -37,6 +37,7 @@ internal static class ManifestReader
 
         // The schema refuses some of the same parameters, with advice meant for Kubernetes. Those duplicates are dropped.
         List<ManifestError> errors = [.. parameterErrors, .. schemaErrors.Where(error => parameterErrors.All(p => p.Line != error.Line))];
+        errors.AddRange(errors.Count == 0 ? JudgeExtensions(written) : []);
         if (errors.Count > 0)
         {
             throw ManifestError.Refusal(file, errors);
@@ -100,6 +101,15 @@ internal static class ManifestReader
                 + "choose one of them with --name"),
         };
     }
+
+    /// <summary>The schema cannot refuse these entries. On Kubernetes, the agent reports them.</summary>
+    private static IEnumerable<ManifestError> JudgeExtensions(ManifestNode written) =>
+        from database in (written.At("spec.databases")?.Items ?? []).Append(written.At("spec.database"))
+        from entry in database?["extensions"]?.Items ?? []
+        let json = SchemaValidator.ToJson(entry)?.ToJsonString() ?? "null"
+        let problem = JsonSerializer.Deserialize<DatabaseExtensionSpec>(json)!.Problem
+        where problem is not null
+        select new ManifestError(entry.Line, problem);
 
     private static (List<ManifestError> Errors, List<ManifestError> Warnings) JudgeParameters(ManifestNode? parameters)
     {

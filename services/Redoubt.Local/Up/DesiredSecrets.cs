@@ -198,36 +198,14 @@ internal sealed class DesiredSecrets : IDisposable
             : $"{(url.Contains('?') ? '&' : '?')}{parameter}={string.Join('/', place.Split('/').Select(Uri.EscapeDataString))}";
     }
 
-    /// <summary>With <c>--name</c>, the Secrets may have the cluster's name or the manifest's.</summary>
     private void TakePasswords(string cluster)
     {
-        ManifestSecret? Own(string suffix) => Find(cluster + suffix) ?? Find(_manifest.Cluster.Metadata.Name + suffix);
-        foreach (var (secret, file) in new[] { (Own("-superuser"), _folder.SuperuserPassword), (Own("-app"), _folder.AppPassword) })
+        var passwords = new DesiredPasswords(_manifest, _paths, cluster, Find);
+        passwords.Take();
+        _notices.AddRange(passwords.Notices);
+        foreach (var (file, text) in passwords.Files)
         {
-            if (secret?.Keys.Contains("password") == true)
-            {
-                _files[file] = secret.Required("password");
-            }
-            else if (secret is not null)
-            {
-                _notices.Add($"The Secret {secret.Name} is not applied: it has no key password.");
-            }
-        }
-
-        var roles = Own("-roles");
-        var spec = _manifest.Spec;
-        foreach (string role in roles?.Keys ?? [])
-        {
-            if (role != spec.Database.Owner && spec.Roles?.Any(declared => declared.Login && declared.Name == role) == true)
-            {
-                _files[Path.Combine(_folder.RolePasswords, role)] = roles!.Required(role);
-            }
-            else
-            {
-                // The key is not shown, because it may be the rest of a password that an unquoted comma has split in a flow mapping.
-                _notices.Add($"A key of the Secret {roles!.Name} is not applied: "
-                    + "each must name a login role of spec.roles other than the owner.");
-            }
+            _files[file] = text;
         }
     }
 

@@ -21,7 +21,7 @@ internal static class ManifestSpec
     private static readonly string[] Fields =
     [
         "postgres.pgHBA", "database", "roles", "databases", "compute.cacheSize", "compute.prefetchMemory", "settings", "gateway",
-        "sleepAfter", "history", "monitoring.loadHistory", "objectStore", "retention", "peer",
+        "sleepAfter", "history", "monitoring.loadHistory", "objectStore", "retention", "peer", "bootstrap.initdb.postInitSQL",
     ];
 
     /// <summary>Adds the settings that apply only when the database is created.</summary>
@@ -88,7 +88,13 @@ internal static class ManifestSpec
         }
 
         var databases = spec.Resource["databases"]?.AsArray() ?? [];
-        databases.Insert(0, new JsonObject { ["name"] = name, ["owner"] = owner, ["extensions"] = spec.Resource["database.extensions"] });
+        var late = new JsonObject { ["name"] = name, ["owner"] = owner };
+        foreach (string field in (string[])["extensions", "schemas", "postInitSQL"])
+        {
+            late[field] = spec.Resource[$"database.{field}"];
+        }
+
+        databases.Insert(0, late);
         var stored = spec.Resource.With("database", null).With("roles", roles).With("databases", databases);
         return spec with { AppDatabase = name, AppUser = owner, Resource = stored };
     }

@@ -28,6 +28,30 @@ public sealed class DesiredSecretsTests : IDisposable
     }
 
     [Fact]
+    public void Passwords_come_from_the_Secrets_that_fields_name_and_none_is_made_up_for_a_missing_one()
+    {
+        const string Spec = """
+            {superuserSecret: {name: mine, key: root}, database: {passwordSecret: {name: mine}},
+             roles: [{name: a@b, passwordSecret: {name: mine, key: ab}}, {name: plain}, {name: c/d, connectionSecret: {name: c}}],
+             databases: [{name: of-c, owner: c/d}]}
+            """;
+        var refusal = Assert.Throws<CliException>(() => Up(Spec, ""));
+        Assert.Contains("spec.superuserSecret: the Secret mine is not in m.yaml", refusal.Message, StringComparison.Ordinal);
+
+        _ = Up(Spec, Secret("mine", "stringData: {root: one, password: two, ab: three}"));
+        var spec = Up(Spec, "") with { WithoutTls = true, Trusts = false };
+        var logins = new ClusterLogins(_paths);
+        logins.Complete(spec);
+        string[] roles = ["postgres", "app", "a@b", "plain"];
+        Assert.Equal(["one", "two", "three", null], roles.Select(role => logins.PasswordOf(role, spec)));
+        Assert.NotNull(logins.PasswordOf("c/d", spec));
+        Assert.Equal(("of-c", "app"), (ClusterLogins.DatabaseOf("c/d", spec), ClusterLogins.DatabaseOf("a@b", spec)));
+
+        _ = Up("{roles: [{name: a@b, disablePassword: true}]}", "");
+        Assert.Null(logins.PasswordOf("a@b", spec));
+    }
+
+    [Fact]
     public void A_list_has_Secrets_too_and_those_of_another_namespace_or_of_no_field_are_named()
     {
         static string Item(string name, string place) =>

@@ -14,6 +14,11 @@ internal static class ManifestGenerator
 
     private static readonly Gen<string> Flag = Or("true", "True", "false", "False", "FALSE", "no", "yes", "off", "n");
     private static readonly Gen<string> Name = Or("a", "b", "shop", "_x1", "\"app\"", "'reporting'", "y_");
+    private static readonly Gen<string> SqlName = Or("a", "b", "\"app\"", "My-app", "a@b.c", "'K \"ö\"'");
+    private static readonly Gen<string> Ensure = Or("present", "absent");
+    private static readonly Gen<string> Extensions = List(Gen.OneOf(
+        Or("pg_trgm", "\"uuid-ossp\""), Map(("name!", Name), ("version", Or("'1.0'")), ("ensure", Ensure), ("shema?", Name))));
+
     private static readonly Gen<string> Size = Or("1Gi", "1.5Gi", "512Mi", "10G", "\"20Gi\"");
     private static readonly Gen<string> Resources = Map(
         ("requests", Map(("cpu", Or("1", "500m", "'2'")))), ("limits", Map(("memory", Size))));
@@ -29,9 +34,11 @@ internal static class ManifestGenerator
                 ("work_mem", Or("4MB", "4096")), ("app.a", Scalar), ("app.b", Scalar), ("App.C", Scalar), ("TimeZone", Or("UTC")),
                 ("wal_level", Or("logical", "replica")), ("jit", Flag), ("fsync?", Flag), ("io_method?", Or("io_uring", "sync")))),
             ("pgHBA", List(Or("host all all 0.0.0.0/0 reject", "\"hostssl\\tall a 10.0.0.0/8 md5\""))))),
-        ("database", Map(("name", Name), ("owner", Name), ("extensions", List(Or("pg_trgm", "\"uuid-ossp\""))))),
-        ("roles", List(Map(("name!", Name), ("login", Flag), ("memberOf", List(Or("pg_monitor", "'a\"b'")))))),
-        ("databases", List(Map(("name!", Name), ("owner", Name), ("extensions", List(Or("citext")))))),
+        ("database", Map(("name", SqlName), ("owner", SqlName), ("extensions", Extensions))),
+        ("roles", List(Map(
+            ("name!", SqlName), ("login", Flag), ("memberOf", List(Or("pg_monitor", "'a\"b'"))), ("ensure", Ensure), ("createdb", Flag)))),
+        ("databases", List(Map(
+            ("name!", SqlName), ("owner", Name), ("extensions", Extensions), ("ensure", Ensure), ("postInitSQL", List(Or("SELECT 1")))))),
         ("replicas", Or("0", "2", "15", "010", "+1")),
         ("compute", Map(("cacheSize", Size), ("prefetchMemory", Size), ("resources", Resources))),
         ("storage", Map(

@@ -44,7 +44,11 @@ public sealed class ManifestOracleTests : IDisposable
             var failure = Record.Exception(() => local = ManifestReader.Parse(name, text));
             string? refusal = failure is null ? null : Assert.IsType<CliException>(failure).Message;
             var cluster = stored.GetValueOrDefault(name);
-            bool operatorTakes = cluster is not null && ParameterText.Of(cluster.Spec.Postgres).Rejected.Count == 0;
+
+            // An entry of extensions that the agent refuses is read without a name.
+            bool operatorTakes = cluster is not null && ParameterText.Of(cluster.Spec.Postgres).Rejected.Count == 0
+                && (cluster.Spec.Databases ?? []).SelectMany(db => db.Extensions ?? []).Concat(cluster.Spec.Database.Extensions ?? [])
+                    .All(entry => entry.Name.Length > 0);
             Assert.True(operatorTakes == local is not null, $"{text}\nup -f: {refusal ?? "taken"}");
             if (local is not null)
             {
