@@ -20,7 +20,7 @@ internal static class SecretsPlan
         var superuser = Keep(
             draft, cluster.SuperuserSecret(), "postgres", draft.Spec.SuperuserSecret, s => SecretBuilder.Superuser(cluster, s, draft.Authorities));
         var app = Keep(
-            draft, cluster.AppSecret(), draft.Spec.Database.Owner, draft.Spec.AppPasswordSecret(), s => SecretBuilder.App(cluster, s, draft.Authorities));
+            draft, cluster.AppSecret(), draft.Spec.Database.Owner, draft.Spec.Database.PasswordSecret, s => SecretBuilder.App(cluster, s, draft.Authorities));
         var roles = Access.RoleSecretsPlan.Plan(draft, app);
         draft.SecretsHash = superuser is null || app is null ? null : PodParts.Hash(superuser + '\0' + app + roles);
         HandOver(draft);

@@ -8,16 +8,12 @@ internal static class ClusterSecrets
 {
     private const string Suffix = "-redoubt";
 
-    public static string AppSecret(this DatabaseCluster cluster) => NameOf(cluster, "app", [cluster.Spec.AppPasswordSecret()]);
+    public static string AppSecret(this DatabaseCluster cluster) => NameOf(cluster, "app", [cluster.Spec.Database.PasswordSecret]);
 
     public static string SuperuserSecret(this DatabaseCluster cluster) => NameOf(cluster, "superuser", [cluster.Spec.SuperuserSecret]);
 
     public static string RolesSecret(this DatabaseCluster cluster) =>
         NameOf(cluster, "roles", (cluster.Spec.Roles ?? []).Select(role => role.PasswordSecret));
-
-    /// <summary>The owner of the application's database may also be listed among the roles, with its Secret there.</summary>
-    public static PasswordSecretSpec? AppPasswordSecret(this DatabaseClusterSpec spec) =>
-        spec.Database.PasswordSecret ?? spec.Roles?.FirstOrDefault(role => role.Name == spec.Database.Owner)?.PasswordSecret;
 
     /// <summary>The names of the user's own Secrets that hold passwords.</summary>
     public static IEnumerable<string> PasswordSecrets(this DatabaseClusterSpec spec) => (spec.Roles ?? [])
