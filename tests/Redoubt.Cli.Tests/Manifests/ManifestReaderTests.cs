@@ -5,6 +5,7 @@ using Redoubt.Control.Postgres;
 using Redoubt.Local;
 using Redoubt.Local.Manifests;
 using Redoubt.Local.Toolchain;
+using Redoubt.Manifests;
 
 namespace Redoubt.Cli.Tests.Manifests;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Numerics;
 using System.Text.RegularExpressions;
 
-namespace Redoubt.Local.Manifests;
+namespace Redoubt.Manifests;
 
 /// <summary>
 /// The type of a scalar without quotes, as kubectl finds it. That is YAML 1.1, not YamlDotNet's 1.2: <c>no</c> is false and

@@ -1,4 +1,4 @@
-namespace Redoubt.Local.Manifests;
+namespace Redoubt.Manifests;
 
 /// <summary>One thing that is wrong with a manifest.</summary>
 /// <param name="Line">From 1.</param>

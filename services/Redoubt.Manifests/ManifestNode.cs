@@ -1,4 +1,4 @@
-namespace Redoubt.Local.Manifests;
+namespace Redoubt.Manifests;
 
 /// <summary>A value of a manifest, typed as kubectl types it, with aliases and merge keys resolved.</summary>
 /// <param name="line">The line number, from 1. For the value of a field, it is the line of the field's name.</param>

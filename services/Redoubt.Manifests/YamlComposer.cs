@@ -2,7 +2,7 @@ using System.Globalization;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Redoubt.Local.Manifests;
+namespace Redoubt.Manifests;
 
 /// <summary>
 /// Builds <see cref="ManifestNode"/> trees from YamlDotNet's parser events. YamlDotNet's own object model does not limit nesting or alias

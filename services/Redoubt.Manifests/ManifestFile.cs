@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Unicode;
 
-namespace Redoubt.Local.Manifests;
+namespace Redoubt.Manifests;
 
 /// <summary>The text of a manifest: UTF-8, or UTF-16 with a byte order mark, of at most 1 MB.</summary>
 internal static class ManifestFile
@@ -43,7 +43,7 @@ internal static class ManifestFile
 
         return length <= MostBytes ? Decode(file, bytes.AsSpan(0, length))
             : throw CliException.Usage(
-                $"{file} is larger than 1 MB", "give -f a file with the DatabaseCluster alone.");
+                $"{file} is larger than 1 MB", "give -f a file with only the objects of the database.");
     }
 
     private static string Decode(string file, ReadOnlySpan<byte> bytes)
