@@ -27,7 +27,9 @@ internal sealed class KubernetesCall : Call
             throw CliException.Usage($"{UriArgument.Redact($"'{name}'")} is not a cluster's name", "a URI needs --from or --to.");
         }
 
-        string limit = Last("--timeout") ?? parsed.GetValue<string>("--timeout")!;
+        // A verb that names no cluster waits for nothing, and has no --timeout.
+        bool waits = parsed.CommandResult.Command is not Verb { NamesCluster: false };
+        string limit = waits ? Last("--timeout") ?? parsed.GetValue<string>("--timeout")! : "1m";
         var timeout = OptionChecks.Parsing(() => Duration.Parse(limit).Length, "--timeout: ");
         if (timeout <= TimeSpan.Zero || timeout > LongestTimeout)
         {

@@ -50,7 +50,10 @@ internal static class ClusterArgument
     /// <summary>Sorts what stands before <c>--</c> into options with their values, and the other words.</summary>
     public static (string[] Words, string[] Options) Split(CommandProgram plugin, string[] line)
     {
-        var valued = plugin.ClusterVerbs().SelectMany(verb => verb.Options).Where(option => option is not Option<bool>)
+        // A verb without a cluster is judged by its own options: -f takes a value for convert, and is a flag for logs.
+        List<Verb> verbs = line is [var first, ..] && plugin.Below(first) is Verb { NamesCluster: false, Options.Count: > 0 } own
+            ? [own] : plugin.ClusterVerbs();
+        var valued = verbs.SelectMany(verb => verb.Options).Where(option => option is not Option<bool>)
             .SelectMany(option => option.Names()).ToHashSet();
         List<string> words = [], options = [];
         bool isValue = false;

@@ -83,7 +83,7 @@ internal sealed class Plugin : CommandProgram
             new KubernetesLoadVerbs(), new KubernetesBranchVerbs(), new KubernetesHistoryVerbs(), new KubernetesSnapshotVerbs(),
             new KubernetesRestoreVerbs(), new KubernetesStreamVerbs(), new KubernetesImportVerbs(), new KubernetesRoleVerbs(),
         ];
-        return [.. sets.SelectMany(set => set.Listings), BenchVerb.Create(), ReportVerb.Create()];
+        return [.. sets.SelectMany(set => set.Listings), BenchVerb.Create(), ConvertVerb.Create(), ReportVerb.Create()];
     }
 
     /// <summary>An option that may be repeated. As in kubectl, the last value wins.</summary>

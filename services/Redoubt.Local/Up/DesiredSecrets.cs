@@ -176,7 +176,8 @@ internal sealed class DesiredSecrets : IDisposable
         string path, IReadOnlyList<(string File, KeyReference Source)> files, string otherwise, Action<ManifestSecret, string> check)
     {
         // Each choice of entries has its own folder, so values that were stored for another choice are never used.
-        byte[] choice = Encoding.UTF8.GetBytes(string.Join('\n', files.Select(file => $"{file.File} {file.Source.Name} {file.Source.Key}")));
+        var entries = files.Select(file => $"{file.File} {file.Source.Name} {file.Source.Key}");
+        byte[] choice = Encoding.UTF8.GetBytes(string.Join('\n', entries));
         string folder = _folder.Of($"entries_{Convert.ToHexStringLower(SHA256.HashData(choice))[..16]}");
         bool isComplete = true;
         foreach (var (file, source) in files)

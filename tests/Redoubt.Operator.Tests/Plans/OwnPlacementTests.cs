@@ -65,7 +65,11 @@ public sealed class OwnPlacementTests
 
     private static V1Node Node(string pool, string zone) => new()
     {
-        Metadata = new() { Name = zone, Labels = new Dictionary<string, string> { ["pool"] = pool, ["topology.kubernetes.io/zone"] = zone } },
+        Metadata = new()
+        {
+            Name = zone,
+            Labels = new Dictionary<string, string> { ["pool"] = pool, ["topology.kubernetes.io/zone"] = zone },
+        },
         Spec = new(),
         Status = new() { Conditions = [new V1NodeCondition { Type = "Ready", Status = "True" }] },
     };
