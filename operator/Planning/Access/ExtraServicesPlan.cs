@@ -33,7 +33,8 @@ internal static class ExtraServicesPlan
 
     /// <summary>The additional Services that lead to the same pods as one of the cluster's own.</summary>
     public static IEnumerable<V1Service> MirrorsOf(PlanDraft draft, V1Service own) => (draft.Spec.Services ?? [])
-        .Where(entry => own.Name() == $"{draft.Name}-{entry.SelectorType}" && own.Spec.Selector is not null && FaultOf(draft, entry) is null)
+        .Where(entry => own.Name() == $"{draft.Name}-{entry.SelectorType}" && own.Spec.Selector is not null)
+        .Where(entry => FaultOf(draft, entry) is null)
         .Select(entry => new V1Service
         {
             Metadata = ExtraObjects.Metadata(draft.Cluster, entry.Name, entry.Labels, entry.Annotations),

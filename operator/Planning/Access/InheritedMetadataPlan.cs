@@ -9,7 +9,7 @@ namespace Redoubt.Operator.Planning.Access;
 /// <summary>Puts <c>spec.inheritedMetadata</c> on a cluster's Services, Secrets and claims, and takes removed entries off again.</summary>
 internal static class InheritedMetadataPlan
 {
-    /// <summary>These annotations list the inherited keys. An apply cannot remove a key that a create has written, so a patch must.</summary>
+    /// <summary>They list the inherited keys. An apply cannot remove a key that a create has written, so a patch must.</summary>
     private const string LabelKeys = "redoubt.dev/inherited-labels", AnnotationKeys = "redoubt.dev/inherited-annotations";
 
     /// <summary>Adds the entries to an object that is about to be written. The object's own entries take precedence.</summary>

@@ -12,7 +12,7 @@ internal static class OwnPasswords
 {
     public const string Missing = "PasswordSecretMissing";
 
-    /// <summary>The password that a role shall have. Null if there is none yet: a password is never generated in place of one's own.</summary>
+    /// <summary>The password that a role shall have. Null if there is none yet: none is generated in its place.</summary>
     /// <param name="copied">The password that the role has had so far.</param>
     public static string? Of(PlanDraft draft, string role, PasswordSecretSpec source, string? copied)
     {

@@ -168,7 +168,8 @@ public static class ClusterAdoption
 
         List<string> secrets =
         [
-            Names.AuthoritySecret(name), Names.TlsSecret(name, present.Generation), seen.Cluster.SuperuserSecret(), seen.Cluster.AppSecret(),
+            Names.AuthoritySecret(name), Names.TlsSecret(name, present.Generation),
+            seen.Cluster.SuperuserSecret(), seen.Cluster.AppSecret(),
         ];
         if (spec.Roles?.Any(r => r.HasPassword() && r.Name != spec.Database.Owner) == true)
         {

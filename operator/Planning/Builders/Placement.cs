@@ -2,7 +2,7 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning.Builders;
 
-/// <summary>The scheduling constraints of each kind of pod: <c>spec.scheduling</c>, with the fields that compute or storage replace.</summary>
+/// <summary>The constraints of each kind of pod: <c>spec.scheduling</c>, with the fields that compute or storage replace.</summary>
 internal static class Placement
 {
     /// <param name="role">The pod's role label.</param>

@@ -38,7 +38,8 @@ internal sealed class NodeDrains(ClusterSnapshot seen)
     public IEnumerable<V1Node> OpenNodes(string? zone, string role = Names.Storage)
     {
         var scheduling = seen.Cluster.Spec.SchedulingOf(role);
-        return seen.Nodes.Where(node => node.IsReady() && (zone is null || node.Metadata.Label(seen.Cluster.Spec.Storage.TopologyKey) == zone)
+        return seen.Nodes.Where(node => node.IsReady()
+            && (zone is null || node.Metadata.Label(seen.Cluster.Spec.Storage.TopologyKey) == zone)
             && Zones.Matches(scheduling, node) && !Zones.IsClosed(scheduling, node));
     }
 

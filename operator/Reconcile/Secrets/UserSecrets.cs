@@ -15,7 +15,7 @@ public sealed class UserSecrets(KubeApi api, ILogger log, CancellationToken stop
     /// <summary>Raised for each cluster that names a Secret which has been read or has changed.</summary>
     public event Action<ObjectKey>? Changed;
 
-    /// <summary>Sets which Secrets a cluster names, and returns those that have been read. A value is null if there is no such Secret.</summary>
+    /// <summary>Sets which Secrets a cluster names, and returns those that have been read. Null stands for a missing one.</summary>
     public IReadOnlyDictionary<string, V1Secret?> Track(ObjectKey cluster, IEnumerable<string> names)
     {
         var wanted = names.Select(name => cluster with { Name = name }).ToHashSet();
