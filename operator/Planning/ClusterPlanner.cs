@@ -5,6 +5,7 @@ using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Gateways;
 using Redoubt.Operator.Planning.Origins;
 using Redoubt.Operator.Planning.Retention;
+using Redoubt.Operator.Planning.Rollouts;
 using Redoubt.Operator.Planning.Sleep;
 using Redoubt.Operator.Planning.Streams;
 using Redoubt.Operator.Planning.Upgrades;
@@ -18,13 +19,16 @@ namespace Redoubt.Operator.Planning;
 /// </summary>
 public static class ClusterPlanner
 {
-    public static ClusterPlan Plan(ClusterSnapshot snapshot) =>
-        ClusterAdoption.Plan(snapshot) ?? HistoryPodPlan.AddTo(PlanCluster(snapshot), snapshot);
-
-    private static ClusterPlan PlanCluster(ClusterSnapshot snapshot)
+    public static ClusterPlan Plan(ClusterSnapshot snapshot)
     {
-        snapshot = VolumeView.Of(OriginPlan.WithoutStaleStatus(snapshot));
-        var draft = new PlanDraft(snapshot);
+        snapshot = CopiesPlan.WithDefault(snapshot);
+        return ClusterAdoption.Plan(snapshot) ?? HistoryPodPlan.AddTo(
+            ClusterRollout.Plan(VolumeView.Of(OriginPlan.WithoutStaleStatus(snapshot)), PlanCluster), snapshot);
+    }
+
+    private static ClusterPlan PlanCluster(PlanDraft draft)
+    {
+        var snapshot = draft.Snapshot;
         if (snapshot.Cluster.Metadata.DeletionTimestamp is not null)
         {
             return DeletionPlan.Plan(RetainedVolumesPlan.SpareRefused(draft));
@@ -44,7 +48,7 @@ public static class ClusterPlanner
         }
 
         if (OldReleasePlan.Refuses(draft) || ClusterAdoption.IsOvertaken(draft)
-            || OriginPlan.Refuses(draft) || RetainedVolumesPlan.Refuses(draft))
+            || OriginPlan.Refuses(draft) || CopiesPlan.Corrects(draft) || RetainedVolumesPlan.Refuses(draft))
         {
             return StatusPlan.Finish(draft);
         }
@@ -100,6 +104,7 @@ public static class ClusterPlanner
         draft.Steps.AddRange(ZoneFile.Fill(snapshot.Pods, snapshot.Nodes, draft.Spec));
         RetentionPlan.Plan(draft);
         Access.InheritedMetadataPlan.Plan(draft);
+        draft.Problems.AddRange(MaintenanceWindow.Of(draft.Spec.Maintenance, snapshot.Now).Problems);
         NodeOpinionPlan.Check(draft);
         PlacementPlan.Check(draft);
         SlowCopyPlan.Check(draft);

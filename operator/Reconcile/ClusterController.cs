@@ -50,10 +50,12 @@ public sealed class ClusterController(
         var upgrades = new UpgradeCalls(storage, time, stop.Token);
         var dns = new DnsCheck(api, lookUp, time, stop.Token);
         var userSecrets = new Secrets.UserSecrets(api, log, stop.Token);
+        var rollouts = new Rollouts.RolloutQueue(options, caches, time);
         var reconciler = new ClusterReconciler(
             options, caches, new PlanExecutor(api, caches, expectations, refusals, orders, time, log), refusals, new StatusWriter(api, time),
-            events, monitor, gateways, upgrades, expectations, new RecordKeeper(api, expectations, time, log), dns, userSecrets, metrics, time, log);
+            events, monitor, gateways, upgrades, expectations, new RecordKeeper(api, expectations, time, log), dns, userSecrets, rollouts, metrics, time, log);
         caches.OnChange(queue.Add);
+        rollouts.OnFreeTurn(queue.Add);
         monitor.Changed += queue.Add;
         gateways.Changed += queue.Add;
         upgrades.Changed += queue.Add;
@@ -61,10 +63,10 @@ public sealed class ClusterController(
         userSecrets.Changed += queue.Add;
 
         var definitions = Definitions.KeepAsync(api, log, stop.Token);
-        var tasks = caches.All.Concat([caches.Volumes, caches.Namespaces, caches.Pools, caches.PoolClaims, caches.EndpointSlices]).Select(i => i.RunAsync(stop.Token)).ToList();
+        var tasks = caches.All.Concat([caches.Volumes, caches.Namespaces, caches.Quotas, caches.Pools, caches.PoolClaims, caches.EndpointSlices]).Select(i => i.RunAsync(stop.Token)).ToList();
         try
         {
-            await Task.WhenAll([.. caches.All.Select(i => i.Synced), caches.Namespaces.Answered, caches.Pools.Answered, caches.PoolClaims.Answered]).WaitAsync(cancel);
+            await Task.WhenAll([.. caches.All.Select(i => i.Synced), caches.Namespaces.Answered, caches.Quotas.Answered, caches.Pools.Answered, caches.PoolClaims.Answered]).WaitAsync(cancel);
             Log.CachesFilled(log);
             IsRunning = true;
             tasks.Add(new MembershipController(options, api, caches, monitor, events, time, log).RunAsync(stop.Token));
@@ -72,7 +74,7 @@ public sealed class ClusterController(
             tasks.Add(BranchController.RunAsync(services, storage, stop.Token));
             tasks.Add(new StreamController(services, orders).RunAsync(stop.Token));
             var pools = new PoolObserver(options, api, caches, monitor, time);
-            tasks.Add(new PoolController(api, caches, pools, orders, events, metrics.Pools, time, log).RunAsync(stop.Token));
+            tasks.Add(new PoolController(api, caches, pools, rollouts, orders, events, metrics.Pools, time, log).RunAsync(stop.Token));
             tasks.Add(monitor.RunAsync(stop.Token));
             tasks.Add(events.RunAsync(stop.Token));
             var snapshots = snapshotStorage ?? new ClusterStorage(caches);

@@ -23,7 +23,7 @@ namespace Redoubt.Operator.Reconcile;
 public sealed class ClusterReconciler(
     OperatorOptions options, ObjectCaches caches, PlanExecutor executor, Refusals refusals, StatusWriter statusWriter, EventRecorder events,
     DataPlaneMonitor monitor, GatewayWatcher gateways, UpgradeCalls upgrades, Expectations expectations, RecordKeeper records,
-    DnsCheck dns, Secrets.UserSecrets userSecrets, OperatorMetrics metrics, TimeProvider time, ILogger log)
+    DnsCheck dns, Secrets.UserSecrets userSecrets, Rollouts.RolloutQueue rollouts, OperatorMetrics metrics, TimeProvider time, ILogger log)
 {
     public static readonly ActivitySource Tracing = new("Redoubt.Operator");
 
@@ -83,6 +83,7 @@ public sealed class ClusterReconciler(
                 && caches.ConfigMaps.Get(key with { Name = Names.PostgresConfig(key.Name) })?.Metadata.Annotation(StreamNames.LogicalAnnotation) is not null,
             Streams = caches.Streams.OwnedBy(key),
             Pools = [.. caches.PoolsOf(cluster).Select(caches.Pools.Get).OfType<StoragePool>()],
+            NamespaceFacts = caches.FactsAbout(key.Namespace),
             SharedGateways = caches.SharedGateways.Of(cluster),
             HadPool = caches.NetworkPolicies.Get(key with { Name = PoolNames.Routes(key.Name) }) is not null,
             ResolvesPooledCopies = dns.Resolves(cluster),
@@ -131,6 +132,7 @@ public sealed class ClusterReconciler(
             Gateways = gateways.Answers(key),
             SlowStorage = monitor.SlowStorage(),
             AcceptedPods = executor.AcceptedPods,
+            Turn = rollouts.Ask(cluster.Metadata, cluster.Status?.Rollout),
             Refusals = refusals.Of(key),
             LostPasswords = caches.LostPasswords(key),
         };

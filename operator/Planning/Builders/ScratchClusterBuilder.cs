@@ -42,6 +42,7 @@ public static class ScratchClusterBuilder
         spec.Storage.Copies = 1;
         spec.Replicas = 0;
         spec.Paused = false;
+        spec.Maintenance = null;
         spec.DeletionPolicy = "Delete";
         spec.Storage.StartAt(source.Status.StorageSize);
 

@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Operator.Planning.Rollouts;
 using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 
@@ -7,7 +8,9 @@ namespace Redoubt.Operator.Planning.Pools;
 /// <summary>Plans one storage pool, as a pure function without I/O.</summary>
 internal static class PoolPlanner
 {
-    public static PoolDraft Plan(PoolView view)
+    public static PoolDraft Plan(PoolView view) => PoolRollout.Plan(view, PlanPool);
+
+    private static PoolDraft PlanPool(PoolView view)
     {
         var (draft, pool) = (new PoolDraft(view), view.Pool);
         if (pool.DeletionTimestamp() is not null && !pool.HasFinalizer(PoolNames.Finalizer))
@@ -30,11 +33,12 @@ internal static class PoolPlanner
         {
             // Nothing can be created, and no disk is let go: a silent node may have copies that no claim names.
             new ClaimPlan(draft).Plan();
-            draft.Status = PoolStatusPlan.Build(draft);
+            draft.Status = PoolSpace.AddTo(PoolStatusPlan.Build(draft), draft);
             return draft;
         }
 
         draft.Problems.AddRange(view.Refusals.Where(r => r.IsTold).Select(r => new Problem("ApplyFailed", r.Error.Message)));
+        draft.Problems.AddRange(MaintenanceWindow.Of(pool.Spec.Maintenance, view.Now).Problems);
         PlanSharedObjects(draft);
         new ClaimPlan(draft).Plan();
         new MoveRequestPlan(draft).Plan();
@@ -45,7 +49,7 @@ internal static class PoolPlanner
             new SharedGatewayPlan(draft).Plan(id);
         }
 
-        draft.Status = PoolStatusPlan.Build(draft);
+        draft.Status = PoolSpace.AddTo(PoolStatusPlan.Build(draft), draft);
         return draft;
     }
 
@@ -54,7 +58,7 @@ internal static class PoolPlanner
         var pool = draft.Pool;
         var inside = draft.View.Claims.Where(claim => claim.Status?.QuotaBytes is not null).Select(claim => claim.Namespace());
         draft.Apply(draft.Builder.Account());
-        draft.Apply(draft.Builder.Network([pool.Namespace(), .. pool.Spec.Namespaces ?? [], .. inside]));
+        draft.Apply(draft.Builder.Network([.. draft.View.NamespaceFacts.AdmittedBy(pool), .. inside]));
         if (pool.Spec.Monitoring.PodMonitor)
         {
             draft.Steps.Add(new PlanStep.Apply(draft.Builder.Monitor(), Optional: true));
@@ -67,6 +71,11 @@ internal static class PoolPlanner
         if (pool.Spec.Drain?.FirstOrDefault(name => name != PoolNames.Node(pool.Name(), PoolNames.NumberOf(name))) is { } foreign)
         {
             draft.Problems.Add(new Problem("DrainStalled", $"{foreign} in spec.drain is no node of this pool: write one of status.nodes"));
+        }
+
+        if (pool.Spec.NamespaceSelector is not null && draft.View.NamespaceFacts.Namespaces is null)
+        {
+            draft.Problems.Add(new Problem("OperatorForbidden", $"The pool {PoolRules.BlindSelector}"));
         }
 
         if (pool.Spec.StorageClassName is { } named && draft.View.StorageClasses.All(known => known.Name() != named))

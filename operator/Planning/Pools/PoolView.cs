@@ -1,5 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Rollouts;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.V1;
 
@@ -31,6 +33,8 @@ internal sealed record PoolView(StoragePool Pool, OperatorOptions Options, DateT
     public IReadOnlyList<V1StorageClass> StorageClasses { get; init; } = [];
     public IReadOnlyList<PoolClaim> Claims { get; init; } = [];
 
+    public NamespaceFacts NamespaceFacts { get; init; } = new();
+
     /// <summary>Claims that are being deleted, and that no cluster uses.</summary>
     public IReadOnlySet<ObjectKey> Released { get; init; } = new HashSet<ObjectKey>();
 
@@ -44,4 +48,10 @@ internal sealed record PoolView(StoragePool Pool, OperatorOptions Options, DateT
     public IReadOnlyDictionary<string, OrderResult> Orders { get; init; } = new Dictionary<string, OrderResult>();
 
     public IReadOnlyList<Refusal> Refusals { get; init; } = [];
+
+    /// <summary>Whether an operator upgrade may begin to roll the pool.</summary>
+    public RolloutTurn Turn { get; init; }
+
+    /// <summary>Filled in by <see cref="PoolRollout"/>; null: no rollout is held back.</summary>
+    public RolloutHold? Hold { get; init; }
 }

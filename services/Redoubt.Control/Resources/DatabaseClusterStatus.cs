@@ -42,11 +42,20 @@ public sealed class DatabaseClusterStatus
     /// <summary>An image of the spec that could not be pulled or is unusable. The operator does not try it again.</summary>
     [JsonPropertyName("failedComputeImage")] public string? FailedComputeImage { get; set; }
 
+    /// <summary>Image that new storage, gateway and stream pods get. It stays the old one while a rollout waits.</summary>
+    [JsonPropertyName("storageImage")] public string? StorageImage { get; set; }
+
+    /// <summary>Null: no rolling update waits or runs.</summary>
+    [JsonPropertyName("rollout")] public RolloutStatus? Rollout { get; set; }
+
     /// <summary>Why PostgreSQL last exited and was restarted inside its pod, as the agent reported it.</summary>
     [JsonPropertyName("lastRestart")] public string? LastRestart { get; set; }
 
     /// <summary>Largest size that a volume of the cluster has been asked to have; <c>spec.storage.size</c> may go back to it.</summary>
     [JsonPropertyName("storageSize")] public string? StorageSize { get; set; }
+
+    /// <summary>The number of copies, from the time when it can no longer change.</summary>
+    [JsonPropertyName("copies")] public int? Copies { get; set; }
 
     /// <summary>Namespace and name of a StoragePool that has copies of the cluster.</summary>
     [JsonPropertyName("storagePool")] public string? StoragePool { get; set; }

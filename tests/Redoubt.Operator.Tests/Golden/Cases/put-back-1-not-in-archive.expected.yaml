@@ -84,7 +84,9 @@ status:
   computeGeneration: 1
   computeImage: redoubt-compute:1-pg17
   lastGoodComputeImage: redoubt-compute:1-pg17
+  storageImage: redoubt:1
   storageSize: 10Gi
+  copies: 1
   archive:
     lagSeconds: 0
     age: none

@@ -77,7 +77,9 @@ status:
   computeGeneration: 1
   computeImage: redoubt-compute:1-pg17
   lastGoodComputeImage: redoubt-compute:1-pg17
+  storageImage: redoubt:1
   storageSize: 10Gi
+  copies: 6
   postgresVersion: 17
   service: demo-rw
   replicas: 0
