@@ -17,6 +17,7 @@ using Redoubt.Control.Values;
 using Redoubt.Hosting;
 using Redoubt.Load.Reports;
 using Redoubt.Processes;
+using Redoubt.Protocol.Tracing;
 
 EarlyTermination.Install();
 LastResort.Install("redoubt-compute");
@@ -90,6 +91,7 @@ const string Server = "PostgreSQL";
 builder.Logging.AddFilter(Server, LogLevel.Trace);
 if (!string.IsNullOrEmpty(Environment.GetEnvironmentVariable("OTEL_EXPORTER_OTLP_ENDPOINT")))
 {
+    Tracing.Commits = CommitSampler.Read(Environment.GetEnvironmentVariable);
     builder.Configuration.AddOpenTelemetryVariables();
     builder.Services.AddOpenTelemetry()
         .ConfigureResource(r => r.AddService("redoubt-compute", serviceVersion: ProductVersion.Current, serviceInstanceId: $"{options.Volume}/{options.Name}").AddEnvironmentVariableDetector())

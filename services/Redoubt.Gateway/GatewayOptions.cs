@@ -4,6 +4,7 @@ using Redoubt.Control.Values;
 using Redoubt.Gateway.Startup;
 using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
+using Redoubt.Protocol.Tracing;
 
 namespace Redoubt.Gateway;
 
@@ -42,6 +43,9 @@ internal sealed record GatewayOptions
     public IReadOnlyList<string> Domains { get; init; } = [];
 
     public bool JsonLogs { get; init; }
+
+    /// <summary>Chooses the commits that are traced; none without an exporter.</summary>
+    public CommitSampler Commits { get; init; }
 
     /// <summary>The limit for sessions plus authenticated clients that wait for a backend.</summary>
     public int MaxClients { get; init; } = 20_000;

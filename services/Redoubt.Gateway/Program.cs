@@ -1,10 +1,15 @@
+using OpenTelemetry.Resources;
+using OpenTelemetry.Trace;
 using Prometheus;
 using Redoubt.Control.Environments;
+using Redoubt.Control.Values;
 using Redoubt.Gateway.Hosting;
+using Redoubt.Gateway.Sessions;
 using Redoubt.Gateway.Tenants;
 using Redoubt.Gateway.Wire;
 using Redoubt.Hosting;
 using Redoubt.Processes;
+using Redoubt.Protocol.Tracing;
 
 namespace Redoubt.Gateway;
 
@@ -19,7 +24,14 @@ internal static class Program
         SystemAuthorities.LeaveUnread(settings);
         var options = GatewayOptions.Read(settings);
         int maxConnections = options.TenantsDir is null ? StatusPort.MaxConnections : TenantEndpoints.MaxConnections;
-        await using var app = StatusServer.CreateBuilder(options.HttpListen, options.JsonLogs, maxConnections).Build();
+        var builder = StatusServer.CreateBuilder(options.HttpListen, options.JsonLogs, maxConnections);
+        if (!string.IsNullOrEmpty(Environment.GetEnvironmentVariable("OTEL_EXPORTER_OTLP_ENDPOINT")))
+        {
+            AddTracing(builder, $"{options.Volume}/{options.Name}");
+            options = options with { Commits = CommitSampler.Read(Environment.GetEnvironmentVariable) };
+        }
+
+        await using var app = builder.Build();
         var metrics = new GatewayMetrics();
         var logger = app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Redoubt.Gateway");
         await using var gateway = new GatewayServer(options, MapClusters(app, options, metrics, logger, stop), metrics, logger);
@@ -32,6 +44,16 @@ internal static class Program
         await gateway.StopAsync();
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(1));
         await app.StopAsync(timeout.Token);
+    }
+
+    private static void AddTracing(WebApplicationBuilder builder, string instance)
+    {
+        builder.Configuration.AddOpenTelemetryVariables();
+        builder.Services.AddOpenTelemetry()
+            .ConfigureResource(resource => resource
+                .AddService("redoubt-gateway", serviceVersion: ProductVersion.Current, serviceInstanceId: instance)
+                .AddEnvironmentVariableDetector())
+            .WithTracing(tracing => tracing.AddSource(CommitSpans.SourceName).AddOtlpExporter());
     }
 
     private static IClusters MapClusters(

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Redoubt.Protocol.Tracing;
 
 namespace Redoubt.Storage;
 
@@ -8,4 +9,7 @@ internal static class StorageTracing
     public const string Name = "Redoubt.Storage";
 
     public static readonly ActivitySource Source = new(Name);
+
+    /// <summary>Chooses no commit unless the process has an exporter. It is set once, before the first append.</summary>
+    public static CommitSampler Commits { get; set; }
 }

@@ -16,7 +16,7 @@ internal static class UnhashedParts
     /// <summary>The share of the disk that the agent keeps free. By default the kubelet evicts pods below 15% on the image disk.</summary>
     private const string KeepFreePercent = "20";
 
-    /// <summary>The share of traces that is sampled. It is low because storage creates a span for every append.</summary>
+    /// <summary>The share of traces that is sampled. It is low because a commit has two spans on every storage copy.</summary>
     private const string SampledShare = "0.01";
 
     public static void AddTo(V1Pod pod, DatabaseCluster cluster, OperatorOptions options, IReadOnlyList<Refusal> refusals)
@@ -30,10 +30,18 @@ internal static class UnhashedParts
             ZoneFile.AddTo(pod, container);
         }
 
-        if (pod.Role() is not (Names.Restore or Names.Gateway or Names.Reserve))
+        if (pod.Role() is not (Names.Restore or Names.Reserve))
         {
-            Trace(container, pod.Metadata, cluster.Metadata.Name, options);
+            Trace(container, pod.Metadata, $"redoubt.cluster={cluster.Metadata.Name}", options);
         }
+    }
+
+    /// <summary>For a node or a gateway of a storage pool.</summary>
+    /// <returns>The same pod.</returns>
+    public static V1Pod OfPool(V1Pod pod, string pool, OperatorOptions options)
+    {
+        Trace(pod.Spec.Containers[0], pod.Metadata, $"redoubt.pool={pool}", options);
+        return pod;
     }
 
     /// <summary>
@@ -64,7 +72,7 @@ internal static class UnhashedParts
         }
     }
 
-    private static void Trace(V1Container container, V1ObjectMeta pod, string cluster, OperatorOptions options)
+    private static void Trace(V1Container container, V1ObjectMeta pod, string owner, OperatorOptions options)
     {
         if (options.OtlpEndpoint is { } endpoint && Default(container, OtlpEndpoint, endpoint))
         {
@@ -77,7 +85,7 @@ internal static class UnhashedParts
 
         if (container.Env.Any(e => e.Name == OtlpEndpoint))
         {
-            string attributes = $"k8s.namespace.name={pod.NamespaceProperty},k8s.pod.name={pod.Name},redoubt.cluster={cluster}";
+            string attributes = $"k8s.namespace.name={pod.NamespaceProperty},k8s.pod.name={pod.Name},{owner}";
             Default(container, "OTEL_RESOURCE_ATTRIBUTES", attributes);
         }
     }

@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
 using Redoubt.Processes;
 
@@ -63,7 +64,8 @@ internal sealed class NodePlan(PoolDraft draft, string poolId)
 
         if (node is { Pod: null, Disk.Metadata.DeletionTimestamp: null, Service.Metadata.DeletionTimestamp: null })
         {
-            draft.Steps.Add(new PlanStep.Create(draft.Builder.Pod(node, poolId), $"{node.Name} needs a pod"));
+            var created = UnhashedParts.OfPool(draft.Builder.Pod(node, poolId), draft.Pool.Name(), draft.View.Options);
+            draft.Steps.Add(new PlanStep.Create(created, $"{node.Name} needs a pod"));
         }
         else if (node.Pod?.IsTerminal() == true)
         {

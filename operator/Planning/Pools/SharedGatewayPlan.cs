@@ -62,7 +62,8 @@ internal sealed class SharedGatewayPlan(PoolDraft draft)
 
         // No check is needed: the other gateways keep running until the replacement is ready.
         WouldBeTaken = (_, _) => true,
-        Create = (pod, why, told) => draft.Steps.Add(new PlanStep.Create(pod, why) { Told = [told] }),
+        Create = (pod, why, told) => draft.Steps.Add(
+            new PlanStep.Create(UnhashedParts.OfPool(pod, draft.Pool.Name(), draft.View.Options), why) { Told = [told] }),
         Delete = (pod, why, told) =>
         {
             draft.Delete(pod, why, told);

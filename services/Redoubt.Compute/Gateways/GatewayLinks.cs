@@ -234,6 +234,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
             Connections = Connections,
             Policy = Policy,
             LeaseMs = _options.LeaseMs,
+            TracesCommits = Tracing.Commits.IsOn,
             Route = _options.Branch,
             Volume = _options.Branch is null && _settings.Volume is null ? null : _options.Volume,
             GatewayVolume = _settings.Volume,

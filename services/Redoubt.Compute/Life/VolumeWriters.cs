@@ -1,6 +1,7 @@
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
+using Redoubt.Protocol.Tracing;
 
 namespace Redoubt.Compute.Life;
 
@@ -14,5 +15,6 @@ internal static class VolumeWriters
         {
             LeaseMs = options.LeaseMs,
             HorizonAgeMs = options.HorizonAgeMs,
+            Spans = Tracing.Commits.IsOn ? new CommitSpans(Tracing.Commits, CommitTrace.WriterOf(options.Volume, volume.Epoch)) : null,
         };
 }

@@ -24,6 +24,7 @@ internal sealed class CommitPath : IDisposable
         Page.SetFirst(log.First);
         log.Earlier?.Keep(log.NeededBySlots, Page);
         Page.SetRoom(_writer.MayGrow);
+        _writer.Spans?.Share(Page);
 
         var gate = run.Status.Gate = new FlushGate(Page, run.Metrics.Commit);
         var files = new LogFiles(Path.Combine(run.Options.PgData, "pg_wal"), start.Control.Timeline);

@@ -42,7 +42,6 @@ public sealed class CommitTimings
     {
         _quorum.Observe(Seconds(shipment.SentAt == 0 ? shipment.FramedAt : shipment.SentAt, now));
         _total.Observe(Seconds(shipment.ReceivedAt, now));
-        Tracing.Record("ship log", shipment.ReceivedAt, now, "redoubt.bytes", shipment.Length);
     }
 
     public void Woken(long startedAt) => _woken.Observe(Seconds(startedAt, Stopwatch.GetTimestamp()));

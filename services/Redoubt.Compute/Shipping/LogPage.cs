@@ -30,6 +30,9 @@ public sealed unsafe class LogPage : IDisposable
     private const int EarlierComes = 216;
     private const int LostBeforeAt = 224;
     private const int CommitEndAt = 256;
+    private const int WriterAt = 1016;
+    private const int TracedAt = 1024;
+    private const int TracedSlots = 256;
     private const int VdlAt = 2048;
     private const int CommitMarksAt = 2304;
 
@@ -105,6 +108,18 @@ public sealed unsafe class LogPage : IDisposable
 
     /// <summary>For walsenders and <see cref="AllowsEnd"/>. It must precede <see cref="SetDurable"/>, after which hint bits may say that a transaction committed.</summary>
     internal void SetVdl(ulong vdl) => Volatile.Write(ref *(ulong*)(_memory + VdlAt), vdl);
+
+    /// <summary>See <see cref="Protocol.Tracing.CommitTrace.WriterOf"/>.</summary>
+    internal void SetWriter(ulong writer) => Volatile.Write(ref *(ulong*)(_memory + WriterAt), writer);
+
+    /// <summary>Whether a gateway records a span for a transaction's commit (state/traces.c). It is true only once.</summary>
+    internal bool TakeGatewayClaim(uint xid)
+    {
+        lock (_closing)
+        {
+            return !_isClosed && Interlocked.CompareExchange(ref ((uint*)(_memory + TracedAt))[xid % TracedSlots], 0, xid) == xid;
+        }
+    }
 
     /// <summary>Sleeps while the count is <paramref name="seen"/>, at most so long; may return early.</summary>
     public void WaitForWrite(uint seen, int timeoutMs)

@@ -127,6 +127,7 @@ public sealed partial class VolumeWriter : IVolumeOwner
             }
         }
 
+        long movedAt = Spans is null ? 0 : Stopwatch.GetTimestamp();
         if (moved != 0)
         {
             VdlMoved?.Invoke(moved);
@@ -136,6 +137,9 @@ public sealed partial class VolumeWriter : IVolumeOwner
         {
             Pump(g);
         }
+
+        // Last, so that no commit waits for a span.
+        Spans?.Reach(moved, movedAt);
     }
 
     private void Assign(VolumeConfiguration? configuration)

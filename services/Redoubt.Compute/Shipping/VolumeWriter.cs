@@ -82,6 +82,9 @@ public sealed partial class VolumeWriter : IAsyncDisposable
 
     public OpenedVolume Volume { get; }
 
+    /// <summary>Null while no commit is traced.</summary>
+    internal CommitSpans? Spans { get; init; }
+
     /// <summary>Whether PostgreSQL's flushes should overlap their rounds now.</summary>
     internal bool Overlaps => _rounds.Overlaps;
 
@@ -426,6 +429,7 @@ public sealed partial class VolumeWriter : IAsyncDisposable
         }
 
         _addedEnd = Math.Max(_addedEnd, end.Value);
+        Spans?.Add(kind, end, body, receivedAt);
         for (ulong rest = mask; rest != 0; rest &= rest - 1)
         {
             int group = BitOperations.TrailingZeroCount(rest);

@@ -35,4 +35,7 @@ public sealed record ComputeState(string Name, long Epoch, string State, int Por
 
     /// <summary>Which reads the gateway may send to replicas. A branch has none.</summary>
     public GatewayReads Reads { get; init; }
+
+    /// <summary>Whether it traces commits, and so takes <c>redoubt.trace_commits</c>. Release 0.4.0 must not get that setting.</summary>
+    public bool TracesCommits { get; init; }
 }

@@ -248,7 +248,8 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
             using var attempt = BeginAttempt(primary, cancellation);
             login ??= await primary.Link.AskAsync(startup.User, attempt.Token) ?? throw Unavailable("its agent cannot look up roles");
             var decision = await _credentials.AdmitAsync(login, prompt, attempt.Token);
-            return await new BackendLogin(route, _credentials, login, prompt).RunAsync(primary, startup, decision, attempt.Token);
+            var backendLogin = new BackendLogin(route, _credentials, login, prompt) { Commits = options.Commits };
+            return await backendLogin.RunAsync(primary, startup, decision, attempt.Token);
         }
         catch when (prompt is not null)
         {

@@ -11,6 +11,7 @@ using Redoubt.Gateway.Wire;
 using Redoubt.Postgres.Scram;
 using Redoubt.Postgres.Wire;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Tracing;
 
 namespace Redoubt.Gateway.Login;
 
@@ -24,6 +25,9 @@ internal sealed class BackendLogin(Route route, Credentials credentials, RoleLog
     private byte[]? _report;
     private int _greetingBytes;
     private bool _holdsSlot;
+
+    /// <summary>Chooses the commits that the backend is asked to report.</summary>
+    public CommitSampler Commits { get; init; }
 
     public static RefusedException DifferentMethods() => new(
         SqlStates.InvalidAuthorization,
@@ -47,7 +51,8 @@ internal sealed class BackendLogin(Route route, Credentials credentials, RoleLog
                 }
             }
 
-            await connection.WriteAsync(startup.ForBackend, cancellation);
+            bool isTraced = Commits.IsOn && primary.State.TracesCommits;
+            await connection.WriteAsync(isTraced ? startup.ForTracedBackend(Commits) : startup.ForBackend, cancellation);
             if (!await AuthenticateAsync(connection, cancellation) && decision.Method == LoginMethod.Relayed)
             {
                 throw DifferentMethods();

@@ -124,6 +124,7 @@ internal sealed partial class Session : IMovingSession, IPooledSession
         backend.Greeting.Clear();
         backend.Greeting.TrimExcess();
         _server = new RelaySocket(Loop, backend.Connection, this);
+        _spans?.NoteBackend();
         _group.AddBackend(this);
         _server.Start();
     }
@@ -450,6 +451,11 @@ internal sealed partial class Session : IMovingSession, IPooledSession
     {
         var backend = member.Backend!;
         data = member.Filter(data);
+        while (backend.Commits.TryDequeue(out var commit))
+        {
+            _spans?.Record(commit);
+        }
+
         if (backend.Refusal is { } refusal)
         {
             TryAnotherBackend(member, backend, refusal);

@@ -28,6 +28,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     private readonly MessageTracker _tracker;
     private readonly RelaySocket _client;
     private readonly ByteQueue _held = new();
+    private readonly CommitSpans? _spans;
 
     // Collects backend messages that answer no request of the client, because each is examined as a whole before it is passed on.
     private readonly ByteQueue _collected = new();
@@ -47,6 +48,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         _tracker = new MessageTracker(group.Host.Options.MaxMessageBytes);
         _clientPort = (client.Connection.Transport.Socket.RemoteEndPoint as IPEndPoint)?.Port ?? 0;
         _client = new RelaySocket(Loop, client.Connection, this);
+        _spans = group.Host.Options.Commits.IsOn ? new CommitSpans(Connector.Startup.Database) : null;
         _permanentObstacle = Connector switch
         {
             { Startup.Replication: not ReplicationMode.None } => Obstacle.Replication,
@@ -168,6 +170,11 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         }
 
         NoteStatement(data);
+        if (_spans is not null && _held.IsEmpty && _tracker.IsClientBetweenMessages && !_tracker.Ledger.MayBeRunning)
+        {
+            _spans.NoteRequest();
+        }
+
         if (PassesStraightThrough)
         {
             ToServer(data, holding: false);
@@ -447,7 +454,16 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     private void FromServer(ReadOnlySpan<byte> data)
     {
-        if (Member is not null && (data = TakeReports(Member, data)).IsEmpty)
+        if (Member is not null)
+        {
+            data = TakeReports(Member, data);
+        }
+        else if (_spans is not null)
+        {
+            data = _spans.Filter(data, _group.Host.PoolResources.Spare);
+        }
+
+        if (data.IsEmpty)
         {
             Advance();
             return;

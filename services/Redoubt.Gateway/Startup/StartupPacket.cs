@@ -4,6 +4,7 @@ using System.Text.Unicode;
 using Redoubt.Control.Values;
 using Redoubt.Gateway.Wire;
 using Redoubt.Postgres.Wire;
+using Redoubt.Protocol.Tracing;
 
 namespace Redoubt.Gateway.Startup;
 
@@ -45,24 +46,7 @@ internal sealed class StartupPacket
     public required byte[]? Negotiation { get; init; }
 
     /// <summary>The packet for PostgreSQL. It names user, database and replication once, exactly as the gateway has judged them.</summary>
-    public byte[] ForBackend
-    {
-        get
-        {
-            var packet = new MessageBuilder().Bytes(_forBackend);
-            if ((IsPooled ? PooledOption + _options : _options) is { Length: > 0 } options)
-            {
-                packet.Text("options").Text(Encoding.Latin1.GetBytes(options));
-            }
-
-            if (Id is { } id)
-            {
-                packet.Text(SessionId.Parameter).Text(id.ToString(CultureInfo.InvariantCulture));
-            }
-
-            return packet.Byte('\0').ToArray();
-        }
-    }
+    public byte[] ForBackend => Build(firstOptions: "");
 
     /// <summary>Whether the next backend is asked to be one of a pool.</summary>
     public bool IsPooled { get; set; }
@@ -151,6 +135,26 @@ internal sealed class StartupPacket
             Cluster = SingleValue(clusters, "cluster"),
             Negotiation = version == protocol && extensions.Count == 0 ? null : Negotiate(protocol, extensions),
         };
+    }
+
+    /// <summary>As <see cref="ForBackend"/>, and asks pgshim to report the sampled commits (state/traces.c).</summary>
+    public byte[] ForTracedBackend(CommitSampler sampler) =>
+        Build(string.Create(CultureInfo.InvariantCulture, $"-c redoubt.trace_commits={sampler.Threshold} "));
+
+    private byte[] Build(string firstOptions)
+    {
+        var packet = new MessageBuilder().Bytes(_forBackend);
+        if (firstOptions + (IsPooled ? PooledOption : "") + _options is { Length: > 0 } options)
+        {
+            packet.Text("options").Text(Encoding.Latin1.GetBytes(options));
+        }
+
+        if (Id is { } id)
+        {
+            packet.Text(SessionId.Parameter).Text(id.ToString(CultureInfo.InvariantCulture));
+        }
+
+        return packet.Byte('\0').ToArray();
     }
 
     private static void RequireMajorVersion(int version)

@@ -10,6 +10,7 @@ using Redoubt.Hosting;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
+using Redoubt.Protocol.Tracing;
 using Redoubt.Storage.Nodes;
 using Redoubt.Storage.Pools;
 using Redoubt.Storage.Tenants;
@@ -97,6 +98,8 @@ internal static class NodeApplication
 
     private static void AddTracing(WebApplicationBuilder builder, Uri collector, string instance)
     {
+        StorageTracing.Commits = CommitSampler.Read(Environment.GetEnvironmentVariable);
+
         // The endpoint is set through the configuration, because the exporter appends /v1/traces only to such an endpoint.
         builder.Configuration.AddOpenTelemetryVariables();
         builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"] = collector.OriginalString;

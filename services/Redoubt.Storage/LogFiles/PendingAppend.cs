@@ -1,5 +1,6 @@
 using Redoubt.Protocol;
 using Redoubt.Storage.Chain;
+using Redoubt.Wal;
 
 namespace Redoubt.Storage.LogFiles;
 
@@ -27,6 +28,9 @@ internal sealed class PendingAppend
     /// <summary>The writer's stream that brought it; null: a peer did.</summary>
     public ILogWriter? Writer { get; }
 
+    /// <summary>The sampled commits in a writer's frame; null if there are none.</summary>
+    public List<(Lsn End, uint Xid)>? TracedCommits { get; private init; }
+
     /// <summary>Set when it was durable but contradicted the chain.</summary>
     public Exception? Refusal { get; set; }
 
@@ -51,7 +55,10 @@ internal sealed class PendingAppend
             throw new LogFrameException($"a writer of epoch {writer.Epoch} sent a frame of epoch {frame.Epoch}");
         }
 
-        return new PendingAppend(bytes, frame.Epoch, frame.PrevEnd.Value, MarksOf(frame), writer);
+        return new PendingAppend(bytes, frame.Epoch, frame.PrevEnd.Value, MarksOf(frame), writer)
+        {
+            TracedCommits = writer is null ? null : CommitSpans.Find(frame),
+        };
     }
 
     /// <summary>All entries of a frame.</summary>

@@ -207,14 +207,9 @@ internal sealed partial class SegmentLog
                 filled += place.Length;
             }
 
-            using var activity = StorageTracing.Source.StartActivity("storage.append");
-            activity?.SetTag("bytes", length);
             file.RecentBase = _recent.Add(staging) - begin;
             long began = Stopwatch.GetTimestamp();
-            using (StorageTracing.Source.StartActivity("storage.fsync"))
-            {
-                _writer.Write(file, length);
-            }
+            _writer.Write(file, length);
 
             // After the write and before its acknowledgement. It costs one look into the kernel's cache of names.
             if (file.IsGone)
@@ -226,9 +221,11 @@ internal sealed partial class SegmentLog
             file.End = file.SyncedTo = begin + length;
             file.IsMarked = false;
             _writtenAt = Stopwatch.GetTimestamp();
+            var spans = new CommitSpans(Volume, (began, _writtenAt), length);
             for (; first < next; first++)
             {
                 var frame = batch[first];
+                spans.Record(frame);
                 file.Add(new IndexedFrame(frame.Epoch, frame.From, ChainEnd.Of(frame.Marks), frame.At.Offset, frame.At.Length));
             }
         }

@@ -45,6 +45,9 @@ internal sealed partial class SegmentLog : IDisposable
         disk.CreateFolder(folder);
     }
 
+    /// <summary>The volume's ID, from which a commit's trace ID derives.</summary>
+    public string Volume { get; init; } = "";
+
     /// <summary>Set by drills: behave as if the disk were full.</summary>
     public bool PretendFull { get; set; }
 

@@ -34,6 +34,7 @@ uint64_t *commit_marks(int *count)
 {
     _Static_assert(sizeof *log_page == 4096, "LogPage.Length");
     _Static_assert(__builtin_offsetof(struct log_page, vdl) == 2048, "LogPage.VdlAt");
+    _Static_assert(__builtin_offsetof(struct log_page, traced) == 1024, "LogPage.TracedAt");
     *count = sizeof log_page->commit_marks / sizeof *log_page->commit_marks;
     return log_page ? log_page->commit_marks : NULL;
 }

@@ -23,7 +23,9 @@ struct log_page
     uint32_t earlier_comes;                           /* agent: it is still fetching WAL from before the first page */
     uint64_t lost_before;                             /* agent: start of a WAL file; slots that need earlier WAL are lost */
     uint64_t commit_end __attribute__((aligned(64))); /* PostgreSQL: end of the newest commit, set before its client is answered */
-    uint64_t unused[223];
+    uint64_t unused[94];
+    uint64_t writer;                                  /* agent: identifies the volume and the epoch in traces */
+    uint32_t traced[256];                             /* both: transactions that a gateway traces (state/traces.c) */
     uint64_t vdl;                                     /* agent: end of the newest durable record, set before durable */
     uint64_t spare[31];
     uint64_t commit_marks[224];                       /* PostgreSQL: see state/commits.c */

@@ -236,6 +236,7 @@ static void define_parameters(void)
     start_databases();
     start_unlogged();
     start_memory();
+    start_traces();
     start_pooling();
     pg.DefineCustomBoolVariable("redoubt.session_moves", "Lets the gateway move this session to another backend.", NULL, &allows_moves, 1,
                                 ABI_PGC_USERSET, hidden, NULL, NULL, NULL);

@@ -5,6 +5,7 @@ using Redoubt.Gateway.Login;
 using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Startup;
 using Redoubt.Postgres.Wire;
+using Redoubt.Protocol.Tracing;
 
 namespace Redoubt.Gateway.Sessions.Pooling;
 
@@ -96,6 +97,9 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     /// <summary>The bodies of the ParameterStatus messages that came with the confirmation; the session takes them.</summary>
     public List<byte[]> Parameters { get; } = [];
 
+    /// <summary>The sampled commits that it has reported; the session takes them.</summary>
+    public Queue<CommitTrace> Commits { get; } = new();
+
     bool ReportReader.IReceiver.TakesAll => !IsConfirmed;
 
     /// <summary>Fills the image of the session whose login opened this backend, from the backend's first report.</summary>
@@ -169,6 +173,9 @@ internal sealed class PooledBackend : ReportReader.IReceiver
                     break;
                 case Sections.Private:
                     IsPrivate = true;
+                    break;
+                case Sections.Trace:
+                    Commits.Enqueue(Sections.ReadTrace(section));
                     break;
                 case Sections.Commit:
                     long end = BinaryPrimitives.ReadInt64LittleEndian(section);

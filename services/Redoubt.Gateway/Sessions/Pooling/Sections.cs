@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Net;
+using Redoubt.Protocol.Tracing;
+using Redoubt.Wal;
 
 namespace Redoubt.Gateway.Sessions.Pooling;
 
@@ -39,6 +41,9 @@ internal static class Sections
     /// Handovers: the end of the session's last commit, unless that is known to be flushed.
     /// </summary>
     public const char Commit = 'C';
+
+    /// <summary>Reports, also of a backend that is not pooled: a sampled commit. See <see cref="ReadTrace"/>.</summary>
+    public const char Trace = 't';
 
     /// <summary>The line <c>g</c> of <c>redoubt.session_state</c>.</summary>
     public const char Generation = 'G';
@@ -95,6 +100,12 @@ internal static class Sections
         body = body[(HeaderBytes + length)..];
         return true;
     }
+
+    /// <summary>Reads the writer and the end of the commit record, in 8 bytes each, and the transaction ID.</summary>
+    public static CommitTrace ReadTrace(ReadOnlySpan<byte> section) => new(
+        BinaryPrimitives.ReadUInt64LittleEndian(section),
+        new Lsn(BinaryPrimitives.ReadUInt64LittleEndian(section[sizeof(ulong)..])),
+        BinaryPrimitives.ReadUInt32LittleEndian(section[(2 * sizeof(ulong))..]));
 
     /// <summary>Writes a section whose bytes come in two pieces.</summary>
     public static void Write(ArrayBufferWriter<byte> output, char tag, ReadOnlySpan<byte> first, ReadOnlySpan<byte> second = default)

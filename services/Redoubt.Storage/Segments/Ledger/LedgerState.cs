@@ -29,7 +29,10 @@ internal sealed class LedgerState
         _file = SegmentFile.Open(context.Disk, context.Folder, context.Options, context.Group, context.Random);
         OwnWitness = context.Seat is null ? new DiskWitness(Memory, context.Random, context.Time) : null;
         string logFolder = Path.Combine(context.Folder, SegmentFile.LogFolder);
-        Log = new SegmentLog(context.Disk, logFolder, context.Options.LogFileBytes, sink, context.Metrics);
+        Log = new SegmentLog(context.Disk, logFolder, context.Options.LogFileBytes, sink, context.Metrics)
+        {
+            Volume = context.Options.Volume,
+        };
     }
 
     /// <summary>Held for every change of the segment file. It is taken before <see cref="Gate"/>.</summary>

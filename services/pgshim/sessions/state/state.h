@@ -38,6 +38,9 @@ int start_commits(void);
 /* A transaction callback. */
 void record_commit_end(int event, void *argument);
 
+/* traces.c */
+void start_traces(void);
+
 /* backups.c */
 void refuse_file_backups(void);
 
