@@ -1978,7 +1978,7 @@ spec:
                         minLength: 1
                         maxLength: 253
                 monitoring:
-                  description: Prometheus integration and load history.
+                  description: Prometheus integration, custom metrics and load history.
                   type: object
                   default: {}
                   properties:
@@ -2001,6 +2001,31 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^(off|([1-9][0-9]?|1[0-5][0-9]|16[0-8])h|[1-7]d)$')
                           message: spec.monitoring.loadHistory is not a whole number of hours or days from 1h to 7d; write for example 24h, 7d or "off"
+                    customQueriesConfigMap:
+                      description: ConfigMaps with queries in CloudNativePG's format, whose results the primary and the replicas export as metrics. A changed file needs no restart. A change of this list replaces the replicas, and then the primary.
+                      type: array
+                      maxItems: 20
+                      items: &queryFile
+                        type: object
+                        required: [name, key]
+                        properties:
+                          name:
+                            description: Name of the object, in the same namespace.
+                            type: string
+                            maxLength: 253
+                            x-kubernetes-validations: [*objectForm]
+                          key:
+                            description: Key of the file in the object.
+                            type: string
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[-._A-Za-z0-9]+$') && self != '.' && !self.startsWith('..')
+                                message: write a key of letters, digits, dashes, dots and underscores, such as queries.yaml
+                    customQueriesSecret:
+                      description: The same as customQueriesConfigMap, for Secrets.
+                      type: array
+                      maxItems: 20
+                      items: *queryFile
                 paused:
                   description: Suspends reconciliation, including failover and repair. The status is still updated.
                   type: boolean

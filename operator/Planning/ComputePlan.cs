@@ -89,7 +89,8 @@ internal static class ComputePlan
 
     public static V1Pod Build(PlanDraft draft, long generation, ComputeImages images, int attempt = 0, int silences = 0, bool isReplica = false)
     {
-        var pod = ComputePodBuilder.Build(draft.Cluster, draft.Snapshot.Options.RunAsUser, generation, draft.VolumeId, images, isReplica, draft.ServerCertificate);
+        var pod = ComputePodBuilder.Build(draft.Cluster, draft.Snapshot.Options.RunAsUser, generation, draft.VolumeId, images, isReplica, draft.ServerCertificate)
+            .WithQueryFiles(draft.Spec.Monitoring);
         if (OriginRecord.HasDatabase(draft.Cluster, draft.VolumeId, draft.Claims))
         {
             // After the pod's hash is taken: the pod that made the database is not replaced for lacking it.

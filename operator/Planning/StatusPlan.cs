@@ -114,6 +114,7 @@ internal static class StatusPlan
         conditions.SetCollations(report?.CollationMismatches);
         conditions.SetDisabledFeatures();
         conditions.SetChangedBySql(report);
+        conditions.SetCustomMetrics(report);
         conditions.SetRollbacks();
         if (draft.FailedSearch is { } search)
         {
@@ -517,6 +518,20 @@ internal static class StatusPlan
                 _ => old?.Message,
             };
             Warn(ConditionTypes.ChangedBySql, "DiffersFromSpec", message, old?.Message);
+        }
+
+        /// <summary>While no primary serves, the condition stays as it was. It is no <see cref="Problem"/>: the database is well.</summary>
+        public void SetCustomMetrics(ComputeReport? report)
+        {
+            var old = draft.OldStatus.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.CustomMetricsFailing);
+            string? message = report switch
+            {
+                _ when draft.Spec.Monitoring.QuerySources() is [] => null,
+                { CustomMetricsProblem: { } problem } => problem,
+                { State: ProcessStates.Ready } => null,
+                _ => old?.Message,
+            };
+            Warn(ConditionTypes.CustomMetricsFailing, "QueryFailed", message, old?.Message);
         }
 
         /// <summary>A condition that exists only with a message, and has an event for each new one.</summary>

@@ -2,9 +2,9 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
-using Prometheus;
 using Redoubt.Compute;
 using Redoubt.Compute.Configuration;
+using Redoubt.Compute.CustomMetrics;
 using Redoubt.Compute.Http;
 using Redoubt.Compute.Inspection;
 using Redoubt.Compute.Life;
@@ -99,7 +99,7 @@ if (!string.IsNullOrEmpty(Environment.GetEnvironmentVariable("OTEL_EXPORTER_OTLP
 }
 
 await using var app = builder.Build();
-app.MapMetrics("/metrics", metrics.Registry);
+app.MapAllMetrics(metrics.Registry, status.CustomMetrics);
 app.MapStatus(options.Name, status, metrics);
 app.MapOrders(options, status, metrics);
 var loggers = app.Services.GetRequiredService<ILoggerFactory>();
@@ -135,6 +135,11 @@ using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context =>
 
 _ = new ConfigurationWatch(options, status, cancellation => agent.ReloadAsync(cancellation)).RunAsync(stop.Token);
 _ = QuietMemory.RunAsync(status, stop.Token);
+if (options.CustomQueriesDir is { } queries)
+{
+    _ = Task.Run(() => new QueryWatch(queries, options.AppDatabase, () => status.Login, status.CustomMetrics).RunAsync(stop.Token));
+}
+
 int exitStatus;
 try
 {

@@ -43,6 +43,7 @@ internal sealed class RealVolume : IAsyncDisposable
     private readonly IReadOnlyDictionary<string, string> _agentSettings;
     private readonly List<Process> _storage = [];
     private readonly List<RealAgent> _agents = [];
+    private readonly List<Process> _gateways = [];
     private readonly StorageProcess[] _issuersWays;
     private readonly TestIssuer _issuer;
 
@@ -135,6 +136,17 @@ internal sealed class RealVolume : IAsyncDisposable
 
         return agent;
     }
+
+    /// <summary>Starts a gateway, without waiting for it.</summary>
+    /// <param name="ports">For clients, for the links of agents, and for HTTP.</param>
+    /// <param name="settings">Further variables.</param>
+    public void StartGateway(int[] ports, IReadOnlyDictionary<string, string> settings) => _gateways.Add(Launch("Redoubt.Gateway", "gateway", new(settings)
+    {
+        ["REDOUBT_LISTEN"] = $"127.0.0.1:{ports[0]}",
+        ["REDOUBT_LINK_LISTEN"] = $"127.0.0.1:{ports[1]}",
+        ["REDOUBT_HTTP_LISTEN"] = $"127.0.0.1:{ports[2]}",
+        ["REDOUBT_TLS_DIR"] = _paths.TlsOf(ClusterPaths.StorageRole),
+    }));
 
     /// <summary>Writes a file that PostgreSQL's user can read, and returns its path.</summary>
     public string WriteFile(string name, string contents)
@@ -278,7 +290,7 @@ internal sealed class RealVolume : IAsyncDisposable
             agent.Kill();
         }
 
-        foreach (var process in _storage)
+        foreach (var process in _storage.Concat(_gateways))
         {
             process.Kill();
             await process.WaitForExitAsync();

@@ -80,7 +80,7 @@ internal sealed class CpuResizePlan(PlanDraft draft, ComputeImages images, V1Pod
         (resources.Requests, resources.Limits) = (With(resources.Requests, request), With(resources.Limits, limit));
         cluster.Spec.Compute.Resources = resources is { Requests: null, Limits: null } ? null : resources;
         return ComputePodBuilder.Build(cluster, draft.Snapshot.Options.RunAsUser, 0, draft.VolumeId, images, false, draft.ServerCertificate)
-            .Metadata.Annotations[Names.SpecHashAnnotation];
+            .WithQueryFiles(cluster.Spec.Monitoring).Metadata.Annotations[Names.SpecHashAnnotation];
     }
 
     /// <summary>Takes the next step of a pod's resize. Returns false when the pod has to be replaced instead.</summary>

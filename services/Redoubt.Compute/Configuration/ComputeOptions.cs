@@ -138,6 +138,9 @@ public sealed record ComputeOptions
     /// <summary>How long the load history is kept; zero: nothing is sampled.</summary>
     public TimeSpan LoadHistory { get; init; }
 
+    /// <summary>Folder with the files of custom queries; null: none run. Only the cluster's primary and its replicas have one.</summary>
+    public string? CustomQueriesDir { get; init; }
+
     /// <summary>Memory for log that some segment has not acknowledged, MiB.</summary>
     public required int LogWindowMb { get; init; }
 
@@ -271,6 +274,7 @@ public sealed record ComputeOptions
             DiskKeepFreePercent = s.Number(Variables.DiskKeepFreePercent, 0, 100, 0),
             WarmsCache = s.Number("REDOUBT_CACHE_WARMING", 0, 1, branch is null ? 1 : 0) == 1,
             LoadHistory = ReadLoadHistory(s),
+            CustomQueriesDir = mayLead ? s.Optional(Variables.CustomQueriesDir) : null,
             LogWindowMb = s.Number("REDOUBT_LOG_WINDOW_MB", 4, 1 << 16, 64),
             PageTimeoutMs = s.Number("REDOUBT_PAGE_TIMEOUT_MS", 100, 3_600_000, 60_000),
             StopTimeoutMs = s.Number("REDOUBT_STOP_TIMEOUT_MS", 100, 3_600_000, 25_000),

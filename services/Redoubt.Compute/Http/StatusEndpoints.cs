@@ -40,7 +40,8 @@ public static class StatusEndpoints
 
     private static IEnumerable<string> Problems(AgentStatus status, ParametersJudgement parameters) =>
         parameters.Rejected.Select(p => $"not applied: {p}").Prepend(status.StandbyProblem)
-            .Append(status.AdministrationProblem).Append(status.DeclarationProblem).Append(status.TlsProblem).Append(status.GatewayProblem);
+            .Append(status.AdministrationProblem).Append(status.DeclarationProblem).Append(status.TlsProblem).Append(status.GatewayProblem)
+            .Append(status.CustomMetrics.Problem ?? "");
 
     /// <summary>What waits for a write quorum longer than a commit ever should; null when nothing does.</summary>
     private static string? Waiting(AgentStatus status)
@@ -115,6 +116,7 @@ public static class StatusEndpoints
             ChangedBySql = status is { IsReplica: false, ChangedBySql.Count: > 0 } ? status.ChangedBySql : null,
             ScriptError = status.ScriptError,
             TlsProblem = status.TlsProblem,
+            CustomMetricsProblem = status.CustomMetrics.Problem,
             StandbyProblem = status.StandbyProblem,
             LastWords = status.LastWords,
             LogBytesSent = status.EarlierLogBytes + streams.Sum(s => s.BytesSent),

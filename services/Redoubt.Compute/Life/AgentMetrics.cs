@@ -43,6 +43,7 @@ public sealed class AgentMetrics
     private readonly Gauge _spilled;
     private readonly Gauge _cacheLimit;
     private readonly Gauge _collationMismatches;
+    private readonly Gauge _queryFailed;
 
     /// <param name="status">What the agent is doing.</param>
     /// <param name="dataDir">Where the cache of relation files is.</param>
@@ -87,6 +88,9 @@ public sealed class AgentMetrics
         _diskFree = factory.CreateGauge("redoubt_cache_disk_free_bytes", "Free space on the file system that holds the disk cache.");
         _collationMismatches = factory.CreateGauge(
             "redoubt_collation_mismatch_databases", "Databases in which a collation's version has changed, so that indexes need a rebuild. 0 on a replica.");
+        _queryFailed = factory.CreateGauge(
+            "redoubt_custom_query_failed", "1 while a custom query fails or is refused. For a whole file, the label is KIND/NAME/KEY.", "query");
+        Registry.AddBeforeCollectCallback(() => CollectQueryOutcomes(status));
         Registry.AddBeforeCollectCallback(() => Collect(status));
         Registry.AddBeforeCollectCallback(cancel => postgres.CollectAsync(status.Login, cancel));
     }
@@ -111,6 +115,20 @@ public sealed class AgentMetrics
     public SleepMetrics Sleep { get; }
 
     public Counter Lives { get; }
+
+    private void CollectQueryOutcomes(AgentStatus status)
+    {
+        var outcomes = status.CustomMetrics.Outcomes.ToDictionary();
+        foreach (string[] labels in _queryFailed.GetAllLabelValues().Where(labels => !outcomes.ContainsKey(labels[0])).ToList())
+        {
+            _queryFailed.RemoveLabelled(labels);
+        }
+
+        foreach (var (query, hasFailed) in outcomes)
+        {
+            _queryFailed.WithLabels(query).Set(hasFailed ? 1 : 0);
+        }
+    }
 
     private void Collect(AgentStatus status)
     {

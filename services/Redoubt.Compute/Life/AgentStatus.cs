@@ -1,4 +1,5 @@
 using Redoubt.Compute.Cache;
+using Redoubt.Compute.CustomMetrics;
 using Redoubt.Compute.Follow;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Replica;
@@ -90,6 +91,9 @@ public sealed class AgentStatus : ServerStatus
 
     /// <summary>The way into the present life's PostgreSQL for those who only look; null while it takes no connections.</summary>
     public AgentLogin? Login { get; set; }
+
+    /// <summary>The results of the custom queries.</summary>
+    internal QueryResults CustomMetrics { get; } = new();
 
     /// <summary>What is shared with the present life's PostgreSQL; null between lives.</summary>
     public LogPage? LogPage { get; set; }

@@ -76,9 +76,21 @@ public sealed class AgentLogin(ServerFiles files, int port, CatalogNames names)
     public Task<NpgsqlConnection> OpenInAsync(string database, CancellationToken cancellationToken) =>
         ConnectAsync(_role, database, cancellationToken);
 
-    private Task<NpgsqlConnection> ConnectAsync(string role, string database, CancellationToken cancellationToken)
+    /// <summary>Logs in as a role that is no superuser, and so needs <paramref name="options"/> of its own.</summary>
+    /// <exception cref="NpgsqlException">It fails.</exception>
+    internal Task<NpgsqlConnection> OpenAsAsync(string role, string database, string options, CancellationToken cancellationToken)
     {
-        var connection = new NpgsqlConnection(ConnectionString(role, database));
+        // A cancellation closes the connection at once, because a user's function may ignore the request.
+        var settings = new NpgsqlConnectionStringBuilder(ConnectionString(role, database)) { Options = options, CancellationTimeout = -1 };
+        return ConnectAsync(settings.ConnectionString, cancellationToken);
+    }
+
+    private Task<NpgsqlConnection> ConnectAsync(string role, string database, CancellationToken cancellationToken) =>
+        ConnectAsync(ConnectionString(role, database), cancellationToken);
+
+    private Task<NpgsqlConnection> ConnectAsync(string connectionString, CancellationToken cancellationToken)
+    {
+        var connection = new NpgsqlConnection(connectionString);
         return files.OwnSessions.CountAsync(() => connection.SetUpAsync(() => connection.OpenAsync(cancellationToken)));
     }
 

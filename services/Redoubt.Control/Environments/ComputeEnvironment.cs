@@ -111,6 +111,9 @@ public sealed record ComputeEnvironment
     /// <summary>How long the load history is kept; see <see cref="Load.LoadRetention"/>.</summary>
     public string? LoadHistory { get; init; }
 
+    /// <summary>Folder with the files of custom queries and their list.</summary>
+    public string? CustomQueriesDir { get; init; }
+
     /// <summary>Set for a branch that runs a newer major version of PostgreSQL than its parent.</summary>
     public UpgradeEnvironment? Upgrade { get; init; }
 
@@ -164,6 +167,7 @@ public sealed record ComputeEnvironment
         { Variables.ImportFile, ImportFile },
         { Variables.ImportUriFile, ImportUriFile },
         { Variables.LoadHistory, LoadHistory },
+        { Variables.CustomQueriesDir, CustomQueriesDir },
         { Variables.PeerFile, PeerFile },
     }.Concat(InitDb ?? []).Concat(Upgrade?.ToVariables() ?? []);
 }

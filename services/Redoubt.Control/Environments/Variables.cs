@@ -87,6 +87,7 @@ public static class Variables
     public const string ImportFile = "REDOUBT_IMPORT_FILE";
     public const string ImportUriFile = "REDOUBT_IMPORT_URI_FILE";
     public const string LoadHistory = "REDOUBT_LOAD_HISTORY";
+    public const string CustomQueriesDir = "REDOUBT_CUSTOM_QUERIES_DIR";
     public const string AnyArchitecture = "REDOUBT_ANY_ARCHITECTURE";
     public const string UpgradeOldBin = "REDOUBT_UPGRADE_OLD_BIN";
     public const string UpgradeMode = "REDOUBT_UPGRADE_MODE";

@@ -36,6 +36,9 @@ public static class ConditionTypes
     /// <summary>Present only while a password or a declared object, changed by SQL, differs from the spec or the Secrets.</summary>
     public const string ChangedBySql = "ChangedBySql";
 
+    /// <summary>A custom query or its file fails on the primary. It is absent otherwise.</summary>
+    public const string CustomMetricsFailing = "CustomMetricsFailing";
+
     /// <summary>A storage disk was rolled back to an older state. Present for a day, or until the disk counts in quorums again.</summary>
     public const string StorageRolledBack = "StorageRolledBack";
 

@@ -130,6 +130,10 @@ public sealed record ComputeReport
     /// <summary>Why the given server certificate is not in use; empty otherwise.</summary>
     public string? TlsProblem { get; init; }
 
+    /// <summary>Which custom queries or files of them fail, and why. It is omitted if none does.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? CustomMetricsProblem { get; init; }
+
     /// <summary>Primary only: why commits wait for synchronous standbys; empty when they do not.</summary>
     public string? StandbyProblem { get; init; }
 

@@ -22,6 +22,7 @@ internal sealed class KubernetesStatusVerbs : StatusVerbs<KubernetesCall>
     private static readonly string[] Warnings =
     [
         ConditionTypes.StorageRolledBack, ConditionTypes.Orphans, ConditionTypes.FeaturesDisabled, ConditionTypes.ChangedBySql,
+        ConditionTypes.CustomMetricsFailing,
         ConditionTypes.CollationMismatch,
     ];
 

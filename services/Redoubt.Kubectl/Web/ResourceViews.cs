@@ -25,7 +25,7 @@ internal static class ResourceViews
     private static readonly string[] WarningConditions =
     [
         ConditionTypes.StorageRolledBack, ConditionTypes.CollationMismatch, ConditionTypes.FeaturesDisabled,
-        ConditionTypes.SubscriptionsHeld, ConditionTypes.Orphans, ConditionTypes.ChangedBySql,
+        ConditionTypes.SubscriptionsHeld, ConditionTypes.Orphans, ConditionTypes.ChangedBySql, ConditionTypes.CustomMetricsFailing,
     ];
 
     public static ClusterView Of(DatabaseCluster cluster, IReadOnlyList<MemberView> members, IEnumerable<ChangeStream> streams)

@@ -162,6 +162,7 @@ internal static class ClusterDefinition
         ImportUriFile = new ImportFolder(paths).UriFile,
         CacheSizeMb = spec.PrefetchMb,
         LoadHistory = spec.LoadHistory ?? "",
+        CustomQueriesDir = new SecretFolder(paths).Queries,
         InitDb = spec.InitDb,
     };
 

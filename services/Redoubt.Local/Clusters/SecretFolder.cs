@@ -23,6 +23,9 @@ internal sealed class SecretFolder(ClusterPaths paths)
     /// <summary>Folder with the user's <c>tls.crt</c>, <c>tls.key</c> or <c>ca.crt</c>, which replace the defaults for clients.</summary>
     public string ServerTls => Path.Combine(Root, "server");
 
+    /// <summary>Folder with the files of custom queries, whether from Secrets or from ConfigMaps.</summary>
+    public string Queries => Path.Combine(Root, "queries");
+
     /// <summary>The file's text; null if it is missing.</summary>
     public static string? Read(string file) => File.Exists(file) ? File.ReadAllText(file) : null;
 

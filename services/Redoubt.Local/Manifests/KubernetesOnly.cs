@@ -12,6 +12,7 @@ internal static class KubernetesOnly
         "spec.bootstrap", "spec.objectStore", "spec.retention", "spec.sleepAfter", "spec.history",
         "spec.pointInTimeReplicas", "spec.settings", "spec.storage.pageCopies", "spec.storage.pageShards",
         "spec.gateway.pool", "spec.gateway.reads", "spec.monitoring.loadHistory", "spec.peer",
+        "spec.monitoring.customQueriesConfigMap", "spec.monitoring.customQueriesSecret",
     ];
 
     /// <summary>Fields that are not applied, and what does the same for a local cluster.</summary>

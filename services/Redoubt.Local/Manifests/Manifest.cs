@@ -6,7 +6,7 @@ namespace Redoubt.Local.Manifests;
 /// <param name="File">Where it is from, for messages.</param>
 /// <param name="Cluster">As the operator would get it, with defaults.</param>
 /// <param name="Written">As it is written: which fields are there, and in which lines.</param>
-/// <param name="Others">Kind and name of the file's objects that are neither a DatabaseCluster nor a Secret.</param>
+/// <param name="Others">Kind and name of the file's objects that are no DatabaseCluster, Secret or ConfigMap in use.</param>
 /// <param name="Warnings">Sentences about values that may not mean what their author thinks.</param>
 internal sealed record Manifest(
     string File, DatabaseCluster Cluster, ManifestNode Written, IReadOnlyList<string> Others, IReadOnlyList<string> Warnings)
@@ -14,6 +14,9 @@ internal sealed record Manifest(
     public DatabaseClusterSpec Spec => Cluster.Spec;
 
     public IReadOnlyList<ManifestSecret> Secrets { get; init; } = [];
+
+    /// <summary>The ConfigMaps that the spec names.</summary>
+    public IReadOnlyList<ManifestNode> ConfigMaps { get; init; } = [];
 
     /// <summary>Whether a field such as <c>spec.storage.copies</c> is written, not just defaulted.</summary>
     public bool Has(string path) => Written.At(path) is not null;

@@ -42,7 +42,9 @@ internal static class ManifestReader
             throw ManifestError.Refusal(file, errors);
         }
 
-        var others = objects.Where(other => !IsCluster(other)).ToLookup(other => other["kind"]!.Text == "Secret");
+        var named = written.At("spec.monitoring.customQueriesConfigMap")?.Items?.ConvertAll(item => item["name"]?.Text) ?? [];
+        var configMaps = objects.FindAll(other => other["kind"]!.Text == "ConfigMap" && named.Contains(other.At("metadata.name")?.Text));
+        var others = objects.Except(configMaps).Where(other => !IsCluster(other)).ToLookup(other => other["kind"]!.Text == "Secret");
         try
         {
             return new Manifest(
@@ -53,6 +55,7 @@ internal static class ManifestReader
                 [.. warnings.Select(warning => warning.In(file))])
             {
                 Secrets = [.. others[true].Select(secret => new ManifestSecret(file, secret))],
+                ConfigMaps = configMaps,
             };
         }
         catch (Exception e) when (e is JsonException or FormatException or OverflowException or ArgumentException)

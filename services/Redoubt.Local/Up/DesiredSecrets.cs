@@ -26,6 +26,7 @@ internal sealed class DesiredSecrets : IDisposable
     private readonly Manifest _manifest;
     private readonly ClusterPaths _paths;
     private readonly SecretFolder _folder;
+    private readonly DesiredQueries _queries;
     private bool _isSaved;
     private bool _makesFolder;
 
@@ -38,6 +39,7 @@ internal sealed class DesiredSecrets : IDisposable
         _manifest = request.Manifest!;
         _paths = paths;
         _folder = new SecretFolder(paths);
+        _queries = new DesiredQueries(_manifest, _folder, Find);
         var spec = _manifest.Spec;
         if (request.Archive is null && spec.ObjectStore is { } store)
         {
@@ -92,6 +94,7 @@ internal sealed class DesiredSecrets : IDisposable
         string?[] notices =
         [
             .. _notices,
+            .. _queries.Notices,
             unused is [] ? null
                 : $"Not applied, because no field in use names them or an option takes precedence: {string.Join(", ", unused)}.",
             HasAppPassword && spec.AppUser is null ? "The application's password is not applied: write spec.database.owner." : null,
@@ -108,6 +111,7 @@ internal sealed class DesiredSecrets : IDisposable
         {
             _isSaved = true;
             _makesFolder = !Directory.Exists(_paths.Folder);
+            _queries.Save();
             return _files.Aggregate(false, (isChanged, file) => _folder.Write(file.Key, file.Value) || isChanged);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -1,6 +1,7 @@
 using Npgsql;
 using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Logical;
@@ -17,6 +18,7 @@ internal static class Sessions
         WHERE datname = ANY($1) AND coalesce(backend_type, 'client backend') IN ('client backend', 'walsender') AND rolname <> 'rdsadmin'
           AND pid NOT IN (SELECT active_pid FROM pg_replication_slots JOIN pg_stat_replication sender ON sender.pid = active_pid)
           AND NOT (rolname = session_user AND application_name ~ '^({Endpoint.ApplicationName}|redoubt agent)( |$)')
+          AND NOT (rolname = '{MonitorRole.Name}' AND application_name = 'redoubt agent' AND client_port IS NOT DISTINCT FROM -1)
         """;
 
     private const string CanEnd = """

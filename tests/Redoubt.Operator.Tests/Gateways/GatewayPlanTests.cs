@@ -30,6 +30,16 @@ public sealed class GatewayPlanTests
     }
 
     [Fact]
+    public void The_operators_collector_reaches_a_new_gateway_and_replaces_none()
+    {
+        var seen = Of("ready");
+        seen = seen with { Options = seen.Options with { OtlpEndpoint = "http://collector:4317" } };
+        Assert.Empty(seen.Reconcile().Acts());
+        var gateway = Assert.Single(seen.Without("demo-gateway-0").Reconcile().Created());
+        Assert.Contains(gateway.Spec.Containers[0].Env, e => e is { Name: "OTEL_EXPORTER_OTLP_ENDPOINT", Value: "http://collector:4317" });
+    }
+
+    [Fact]
     public void Resources_that_no_gateway_could_start_with_replace_none()
     {
         var seen = Of("ready");

@@ -30,6 +30,19 @@ public sealed class SharedGatewayPlanTests
         ];
     }
 
+    [Fact]
+    public void The_operators_collector_reaches_new_gateways_and_nodes_and_replaces_none()
+    {
+        var view = Running();
+        view = view with { Options = view.Options with { OtlpEndpoint = "http://collector:4317" } };
+        Assert.Empty(PoolPlanner.Plan(view).Steps.OfType<PlanStep.Delete>());
+        var pods = PoolPlanner.Plan(view with { Pods = [] }).Steps.OfType<PlanStep.Create>().Select(step => step.Object).OfType<V1Pod>()
+            .ToList();
+        Assert.Equal(2, pods.DistinctBy(pod => pod.Role()).Count());
+        Assert.All(pods, pod => Assert.EndsWith(
+            "redoubt.pool=p", pod.Spec.Containers[0].Env.Single(e => e.Name == "OTEL_RESOURCE_ATTRIBUTES").Value, StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData(1, 0, null)]
     [InlineData(2, 0, "p-gateways-0")]
