@@ -52,7 +52,11 @@ public sealed class QueryFilesTests
                     : pod.Value),
         };
         Assert.DoesNotContain(Conditions(seen), condition => condition.Type == ConditionTypes.CustomMetricsFailing);
-        Assert.Equal(Problem, Conditions(WithQueries(seen)).Single(c => c.Type == ConditionTypes.CustomMetricsFailing).Message);
+
+        // A primary that has the files is not replaced.
+        _ = seen.Pods.Single(pod => pod.IsCompute()).WithQueryFiles(WithQueries(seen).Cluster.Spec.Monitoring);
+        Assert.All(ClusterPlanner.Plan(seen).Steps, step => Assert.IsType<PlanStep.Apply>(step));
+        Assert.Equal(Problem, Conditions(seen).Single(c => c.Type == ConditionTypes.CustomMetricsFailing).Message);
 
         static IList<V1Condition> Conditions(ClusterSnapshot seen) => ClusterPlanner.Plan(seen).Status!.Conditions!;
     }

@@ -36,11 +36,14 @@ public sealed class SharedGatewayPlanTests
         var view = Running();
         view = view with { Options = view.Options with { OtlpEndpoint = "http://collector:4317" } };
         Assert.Empty(PoolPlanner.Plan(view).Steps.OfType<PlanStep.Delete>());
-        var pods = PoolPlanner.Plan(view with { Pods = [] }).Steps.OfType<PlanStep.Create>().Select(step => step.Object).OfType<V1Pod>()
-            .ToList();
+        var services = PoolPlanner.Plan(view).Steps.OfType<PlanStep.Apply>().Select(step => step.Object).OfType<V1Service>();
+        var ofNodes = services.Where(service => view.Pods.Any(pod => pod.Name() == service.Name()));
+        var steps = PoolPlanner.Plan(view with { Pods = [], Gateways = [], Services = [.. ofNodes] }).Steps;
+        var pods = steps.OfType<PlanStep.Create>().Select(step => step.Object).OfType<V1Pod>().ToList();
         Assert.Equal(2, pods.DistinctBy(pod => pod.Role()).Count());
-        Assert.All(pods, pod => Assert.EndsWith(
-            "redoubt.pool=p", pod.Spec.Containers[0].Env.Single(e => e.Name == "OTEL_RESOURCE_ATTRIBUTES").Value, StringComparison.Ordinal));
+        Assert.All(
+            pods.Select(pod => pod.Spec.Containers[0].Env.Single(e => e.Name == "OTEL_RESOURCE_ATTRIBUTES").Value),
+            attributes => Assert.EndsWith("redoubt.pool=p", attributes, StringComparison.Ordinal));
     }
 
     [Theory]
