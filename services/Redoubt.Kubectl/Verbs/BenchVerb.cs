@@ -31,7 +31,6 @@ internal static class BenchVerb
     private static async Task<int> RunAsync(KubernetesCall call, string[] passed)
     {
         var cluster = await call.ClusterAsync();
-        string name = cluster.Name();
         string psql = ChildProcess.Locate("psql", Remedy);
         string pgbench = ChildProcess.Locate("pgbench", Remedy);
         var deadline = call.Deadline;
