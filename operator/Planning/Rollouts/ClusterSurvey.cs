@@ -58,6 +58,7 @@ internal static class ClusterSurvey
         [
             storage.GetAnnotation(Names.SpecHashAnnotation), compute.GetAnnotation(Names.SpecHashAnnotation), draft.Spec.Gateway?.Resources,
             draft.Spec.Settings, draft.Spec.Peer, draft.Spec.Export?.SecretName, draft.Tenancy.AreNodesCurrent,
+            draft.Spec.Monitoring.CustomQueriesConfigMap, draft.Spec.Monitoring.CustomQueriesSecret,
         ];
         return PodParts.Hash(KubernetesJson.Serialize(parts));
     }

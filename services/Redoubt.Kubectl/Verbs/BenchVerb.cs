@@ -1,5 +1,4 @@
 using System.CommandLine;
-using k8s.Models;
 using Redoubt.CommandLine;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;

@@ -5,7 +5,7 @@ namespace Redoubt.Protocol.Tracing;
 
 /// <summary>
 /// Chooses the commits that are traced. It goes by the transaction ID alone, so all processes choose the same ones without a message
-/// (docs/decisions/0295). The default value chooses none.
+/// (docs/decisions/0297). The default value chooses none.
 /// </summary>
 /// <param name="Threshold">A commit is traced if its <see cref="RankOf"/> is lower; from 0 to <see cref="Ranks"/>.</param>
 internal readonly record struct CommitSampler(int Threshold)

@@ -9,7 +9,7 @@ namespace Redoubt.Protocol.Tracing;
 
 /// <summary>
 /// The trace of one commit. Its IDs are a hash of the volume, the epoch and the end of the commit record, so the gateway, the agent and
-/// storage find the same ones, and no other commit has them (docs/decisions/0295).
+/// storage find the same ones, and no other commit has them (docs/decisions/0297).
 /// </summary>
 internal sealed class CommitTrace
 {

@@ -161,6 +161,19 @@ public sealed class LogicalCopyTests
         Assert.Equal("e9ff", await import.Cluster.QueryAsync<string>("SELECT encode(word::bytea, 'hex') FROM t WHERE q = 2", Odd));
     }
 
+    [Fact]
+    public async Task A_database_keeps_its_ICU_rules()
+    {
+        const string Order = "SELECT string_agg(letter, '' ORDER BY letter) FROM unnest('{a,b,z}'::text[]) letter";
+        await using var import = await StockImport.StartAsync(17);
+        await import.Other.ExecuteAsync("CREATE DATABASE ruled TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'en' ICU_RULES '&z < a'");
+        await import.FollowAsync();
+        await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
+
+        Assert.Equal("bza", await import.Other.QueryAsync<string>(Order, "ruled"));
+        Assert.Equal("bza", await import.Cluster.QueryAsync<string>(Order, "ruled"));
+    }
+
     /// <summary>
     /// The extension has the table and the function of pg_cron that an import uses. No package has pg_cron for these servers.
     /// </summary>

@@ -104,7 +104,7 @@ public sealed class PreflightTests
     {
         await using var pair = new StockPair(await SourceServer.StartExtendedAsync(), await SourceServer.StartAsync(18));
         await pair.Source.ExecuteAsync("""
-            CREATE EXTENSION vector; CREATE EXTENSION pageinspect; CREATE EXTENSION hstore VERSION '1.7';
+            CREATE EXTENSION postgis; CREATE EXTENSION pageinspect; CREATE EXTENSION hstore VERSION '1.7';
             CREATE TYPE mood AS ENUM (); CREATE TABLE moods (m mood) PARTITION BY HASH (m);
             CREATE TABLE queue (id int); ALTER EXTENSION hstore ADD TABLE queue;
             CREATE COLLATION rare (locale = 'C.utf8');
@@ -114,7 +114,7 @@ public sealed class PreflightTests
         Assert.Equal(
             [
                 "Table public.moods is partitioned by the hash of an enum, which differs between servers.",
-                "The target lacks the extension vector.", "The target lacks the locale xx_XX.utf8.",
+                "The target lacks the extension postgis.", "The target lacks the locale xx_XX.utf8.",
             ],
             result.Obstacles.Where(one => one.Severity == Severity.Blocker).Select(one => one.Problem));
         Assert.Contains("extension-version", Codes(result, Severity.Warning));

@@ -3,6 +3,7 @@ using k8s;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 using Redoubt.Local.Manifests;
+using Redoubt.Manifests;
 using Redoubt.Protocol;
 
 namespace Redoubt.Compute.Tests.Declared;

@@ -10,8 +10,6 @@ internal static class ApplicationMapping
 
     public static readonly Reason Copied = Reason.Needless("The import creates each database with the encoding and locale that it has.");
 
-    public static readonly Reason IcuRules = Reason.Unsupported("The import does not copy a database's ICU rules. Use a collation.");
-
     private static readonly string[] Methods = ["recovery", "pg_basebackup", "initdb"];
 
     public static void Apply(ClusterDraft draft)
@@ -89,7 +87,7 @@ internal static class ApplicationMapping
         }
 
         initDb["locale"].OmitRest(Copied);
-        initDb["icuRules"].Omit(IcuRules);
+        initDb["icuRules"].Omit(Copied);
         initDb["options"].Omit(Reason.Unsupported("Redoubt passes no options to initdb. Imported databases keep their locales."));
         initDb["dataChecksums"].Omit(Reason.Needless("Storage and the cache have checksums of their own."));
         initDb["walSegmentSize"].Omit(StorageMapping.NoWalVolume);

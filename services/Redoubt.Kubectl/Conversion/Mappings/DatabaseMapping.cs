@@ -12,7 +12,7 @@ internal static class DatabaseMapping
     private static readonly string[] CreationOptions =
     [
         "template", "encoding", "locale", "localeProvider", "localeCollate", "localeCType", "icuLocale", "builtinLocale",
-        "collationVersion",
+        "icuRules", "collationVersion",
     ];
 
     private static readonly Reason NotDeclared =
@@ -74,7 +74,6 @@ internal static class DatabaseMapping
 
         Array.ForEach(CreationOptions, option => database[option].Omit(ApplicationMapping.Copied));
         Array.ForEach(["permissions", "settings", "fdws", "servers"], field => database[field].Omit(NotDeclared));
-        database["icuRules"].Omit(ApplicationMapping.IcuRules);
         database["tablespace"].Omit(StorageMapping.NoTablespaces);
         return entry;
     }

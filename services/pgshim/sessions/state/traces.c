@@ -1,5 +1,5 @@
 /*
- * Tells a tracing gateway which sampled commits a request has made, and tells the agent that they came through it (decision 0295).
+ * Tells a tracing gateway which sampled commits a request has made, and tells the agent that they came through it (decision 0297).
  *
  * The gateway logs in with redoubt.trace_commits, the threshold of CommitSampler.cs. Each commit is reported before the next ReadyForQuery,
  * as the section 't' of a message of the type 'y' (pool/backend.c). Other sessions get no hook.
