@@ -77,13 +77,13 @@ status:
   failedComputeImage: postgres:17-alpine
   storageImage: redoubt:1
   rollout:
-    id: r-a2250040
+    id: r-211b7c78
     phase: Rolling
     message: The rolling update (compute image postgres:17) is under way
     changes:
       - compute image postgres:17
     since: 2026-01-02T03:04:05Z
-    target: 05312cd3c6442ce4002db769
+    target: 16db4db5620c2ce4002db769
   storageSize: 10Gi
   copies: 1
   postgresVersion: 17

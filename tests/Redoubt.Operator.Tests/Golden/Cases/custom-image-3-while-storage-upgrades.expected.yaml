@@ -84,7 +84,7 @@ status:
   lastGoodAgentImage: redoubt-compute:1-pg17
   storageImage: redoubt:2
   rollout:
-    id: r-563338c8
+    id: r-8892ba15
     phase: Rolling
     message: The rolling update (compute image redoubt-compute:2-pg17) is under way
     changes:
@@ -94,7 +94,7 @@ status:
       - demo-storage-2
     since: 2026-01-02T03:04:05Z
     operatorUpgrade: true
-    target: f0532ef1e9302ce4002db769
+    target: d26ea06ad5cc2ce4002db769
   storageSize: 10Gi
   copies: 3
   postgresVersion: 17

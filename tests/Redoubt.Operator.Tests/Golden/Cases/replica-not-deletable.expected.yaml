@@ -65,14 +65,14 @@ status:
   lastGoodComputeImage: redoubt-compute:1-pg17
   storageImage: redoubt:1
   rollout:
-    id: r-dd0f4988
+    id: r-231a1ff6
     phase: Rolling
     message: The rolling update (changed pod spec) is under way
     pods:
       - demo-compute-2
     since: 2026-01-02T03:04:05Z
     operatorUpgrade: true
-    target: f9333c2df2f42ce4002db769
+    target: 93ab9298b7282ce4002db769
   storageSize: 10Gi
   copies: 3
   postgresVersion: 17

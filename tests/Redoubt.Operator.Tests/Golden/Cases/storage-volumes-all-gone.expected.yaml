@@ -77,8 +77,8 @@ status:
   computeGeneration: 2
   computeImage: redoubt-compute:1-pg17
   lastGoodComputeImage: redoubt-compute:1-pg17
-  copies: 3
   storageImage: redoubt:1
+  copies: 3
   postgresVersion: 17
   service: demo-rw
   replicas: 0
