@@ -50,7 +50,7 @@ public sealed class ClusterController(
         var upgrades = new UpgradeCalls(storage, time, stop.Token);
         var dns = new DnsCheck(api, lookUp, time, stop.Token);
         var userSecrets = new Secrets.UserSecrets(api, log, stop.Token);
-        var rollouts = new Rollouts.RolloutQueue(options, caches, time);
+        var rollouts = new Rollouts.RolloutTurns(options, caches, time);
         var reconciler = new ClusterReconciler(
             options, caches, new PlanExecutor(api, caches, expectations, refusals, orders, time, log), refusals, new StatusWriter(api, time),
             events, monitor, gateways, upgrades, expectations, new RecordKeeper(api, expectations, time, log), dns, userSecrets, rollouts, metrics, time, log);

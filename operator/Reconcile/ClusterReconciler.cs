@@ -23,7 +23,7 @@ namespace Redoubt.Operator.Reconcile;
 public sealed class ClusterReconciler(
     OperatorOptions options, ObjectCaches caches, PlanExecutor executor, Refusals refusals, StatusWriter statusWriter, EventRecorder events,
     DataPlaneMonitor monitor, GatewayWatcher gateways, UpgradeCalls upgrades, Expectations expectations, RecordKeeper records,
-    DnsCheck dns, Secrets.UserSecrets userSecrets, Rollouts.RolloutQueue rollouts, OperatorMetrics metrics, TimeProvider time, ILogger log)
+    DnsCheck dns, Secrets.UserSecrets userSecrets, Rollouts.RolloutTurns rollouts, OperatorMetrics metrics, TimeProvider time, ILogger log)
 {
     public static readonly ActivitySource Tracing = new("Redoubt.Operator");
 

@@ -12,7 +12,7 @@ namespace Redoubt.Operator.Reconcile.Pools;
 
 /// <summary>Reconciles each pool and its claims: observes, plans, acts, and writes the statuses (docs/decisions/0282).</summary>
 internal sealed partial class PoolController(
-    KubeApi api, ObjectCaches caches, PoolObserver observer, RolloutQueue rollouts, AgentOrders agents, EventRecorder events,
+    KubeApi api, ObjectCaches caches, PoolObserver observer, RolloutTurns rollouts, AgentOrders agents, EventRecorder events,
     PoolMetrics metrics, TimeProvider time, ILogger log)
 {
     private const int Workers = 4;

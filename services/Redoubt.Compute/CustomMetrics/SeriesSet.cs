@@ -42,17 +42,18 @@ internal sealed class SeriesSet
     /// <exception cref="QueryException">One does not fit.</exception>
     public void AddRange(IReadOnlyList<Series> more)
     {
-        int count = _all.Count;
+        int added = 0;
         try
         {
             foreach (var series in more)
             {
                 Add(series);
+                added++;
             }
         }
         catch (QueryException)
         {
-            while (_all.Count > count)
+            for (; added > 0; added--)
             {
                 RemoveLast();
             }

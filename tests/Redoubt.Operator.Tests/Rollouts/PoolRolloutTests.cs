@@ -89,7 +89,7 @@ public sealed class PoolRolloutTests
         var metrics = new OperatorMetrics(Prometheus.Metrics.NewCustomRegistry());
         var caches = new ObjectCaches(new KubeApi(client, metrics), null, null, NullLogger.Instance, metrics);
         var time = new FakeTimeProvider(Opening);
-        var queue = new RolloutQueue(OperatorHarness.Options with { MaxConcurrentRollouts = 3 }, caches, time);
+        var queue = new RolloutTurns(OperatorHarness.Options with { MaxConcurrentRollouts = 3 }, caches, time);
         var waiting = new RolloutStatus { Phase = RolloutStatus.Pending, Reason = RolloutReasons.AwaitingTurn, OperatorUpgrade = true };
         var rolling = new RolloutStatus { Phase = RolloutStatus.Rolling, Since = Opening, OperatorUpgrade = true };
         var clusters = Enumerable.Range(0, 50).Select(number => new DatabaseCluster

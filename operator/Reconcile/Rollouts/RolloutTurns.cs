@@ -11,7 +11,7 @@ namespace Redoubt.Operator.Reconcile.Rollouts;
 /// Limits how many clusters and pools an operator upgrade rolls at once. The turns are counted in their statuses, so they outlast the
 /// operator. Memory holds a turn only from its grant until the cache shows it in the status.
 /// </summary>
-public sealed class RolloutQueue(OperatorOptions options, ObjectCaches caches, TimeProvider time)
+public sealed class RolloutTurns(OperatorOptions options, ObjectCaches caches, TimeProvider time)
 {
     /// <summary>A grant ends after this time if its status cannot be written.</summary>
     private static readonly TimeSpan GrantLife = TimeSpan.FromMinutes(1);
