@@ -8,7 +8,14 @@ namespace Redoubt.Operator.Planning.Pools;
 /// <summary>Plans one storage pool, as a pure function without I/O.</summary>
 internal static class PoolPlanner
 {
-    public static PoolDraft Plan(PoolView view) => PoolRollout.Plan(view, PlanPool);
+    public static PoolDraft Plan(PoolView view)
+    {
+        var draft = PoolRollout.Plan(view, PlanPool);
+
+        // The figures come last, because they are kept only if nothing else in the status has changed.
+        draft.Status = draft.Status is null ? null : PoolSpace.AddTo(draft.Status, draft);
+        return draft;
+    }
 
     private static PoolDraft PlanPool(PoolView view)
     {
@@ -33,7 +40,7 @@ internal static class PoolPlanner
         {
             // Nothing can be created, and no disk is let go: a silent node may have copies that no claim names.
             new ClaimPlan(draft).Plan();
-            draft.Status = PoolSpace.AddTo(PoolStatusPlan.Build(draft), draft);
+            draft.Status = PoolStatusPlan.Build(draft);
             return draft;
         }
 
@@ -49,7 +56,7 @@ internal static class PoolPlanner
             new SharedGatewayPlan(draft).Plan(id);
         }
 
-        draft.Status = PoolSpace.AddTo(PoolStatusPlan.Build(draft), draft);
+        draft.Status = PoolStatusPlan.Build(draft);
         return draft;
     }
 

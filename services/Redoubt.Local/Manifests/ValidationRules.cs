@@ -28,7 +28,8 @@ internal sealed partial class ValidationRules
 
     /// <summary>Whether a text matches a pattern of Go, whose <c>$</c> allows no line break after it.</summary>
     public static bool Matches(string text, string pattern) =>
-        Regex.IsMatch(text, pattern.Replace("$", @"\z", StringComparison.Ordinal), RegexOptions.CultureInvariant);
+        Regex.IsMatch(
+            text, DollarPattern().Replace(pattern, part => part.Value == "$" ? @"\z" : part.Value), RegexOptions.CultureInvariant);
 
     /// <summary>The pattern of a text, and what to write if it does not match; null: any text is taken.</summary>
     /// <remarks>Where possible, the pattern is the first rule, because the <c>pattern</c> keyword cannot carry a message.</remarks>
@@ -111,6 +112,10 @@ internal sealed partial class ValidationRules
             return false;
         }
     }
+
+    /// <summary>A dollar sign, or an escape or a character class, in which it is no anchor.</summary>
+    [GeneratedRegex(@"\\.|\[(\\.|[^\]\\])*\]|\$")]
+    private static partial Regex DollarPattern();
 
     [GeneratedRegex(@"\bself\.(\w+(\.\w+\b(?!\())*)")]
     private static partial Regex FieldPattern();

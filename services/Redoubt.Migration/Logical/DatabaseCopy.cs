@@ -24,6 +24,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
             datname, datdba::regrole, pg_encoding_to_char(encoding), datcollate, datctype)
           || CASE j ->> 'datlocprovider'
             WHEN 'i' THEN format(' LOCALE_PROVIDER icu ICU_LOCALE %L', coalesce(j ->> 'datlocale', j ->> 'daticulocale'))
+              || coalesce(' ICU_RULES ' || quote_literal(j ->> 'daticurules'), '')
             WHEN 'b' THEN format(' LOCALE_PROVIDER builtin BUILTIN_LOCALE %L', j ->> 'datlocale')
             WHEN 'c' THEN ' LOCALE_PROVIDER libc' ELSE '' END
         FROM pg_database d, to_jsonb(d) j WHERE datname = current_database()

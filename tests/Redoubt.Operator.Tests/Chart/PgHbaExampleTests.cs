@@ -14,9 +14,10 @@ public sealed class PgHbaExampleTests
     [Fact]
     public void A_load_balancer_keeps_the_addresses_of_its_clients()
     {
-        var balancers = Manifests.FindAll(m => m.Text("spec", "type") == "LoadBalancer");
+        var balancers = Manifests.Select(m => m["spec"]).SelectMany(spec => (spec?["services"]?.AsArray() ?? []).Append(spec))
+            .Where(service => (string?)service?["type"] == "LoadBalancer").ToList();
         Assert.NotEmpty(balancers);
-        Assert.All(balancers, service => Assert.Equal("Local", service.Text("spec", "externalTrafficPolicy")));
+        Assert.All(balancers, service => Assert.Equal("Local", (string?)service!["externalTrafficPolicy"]));
     }
 
     [Fact]
