@@ -24,6 +24,7 @@ internal static class SecretsPlan
         var roles = Access.RoleSecretsPlan.Plan(draft, app);
         draft.SecretsHash = superuser is null || app is null ? null : PodParts.Hash(superuser + '\0' + app + roles);
         HandOver(draft);
+        Access.OwnPasswords.DeleteLeftovers(draft);
     }
 
     /// <summary>Writes on a new pod which secrets it starts with.</summary>

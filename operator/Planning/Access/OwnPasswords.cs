@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Unicode;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Access;
 
@@ -46,5 +47,22 @@ internal static class OwnPasswords
             IsTransient = secret is null,
         });
         return copied;
+    }
+
+    /// <summary>Deletes a Secret that had the suffix, once its successor exists and no pod mounts it. Its passwords are outdated.</summary>
+    public static void DeleteLeftovers(PlanDraft draft)
+    {
+        var mounted = draft.Snapshot.Pods.SelectMany(pod => pod.Spec?.Volumes ?? [])
+            .Select(volume => volume.Secret?.SecretName).ToHashSet();
+        foreach (string name in (string[])[draft.Cluster.AppSecret(), draft.Cluster.SuperuserSecret(), draft.Cluster.RolesSecret()])
+        {
+            // The Secret without the suffix may be the user's.
+            string other = ClusterSecrets.OtherName(name);
+            if (other.Length > name.Length && draft.Secret(name) is not null && draft.Secret(other) is { } left && !mounted.Contains(other)
+                && !ExtraObjects.IsOne(left) && !draft.Spec.PasswordSecrets().Contains(other))
+            {
+                draft.Steps.Add(new PlanStep.Delete(ResourceType.Secrets, draft.Key(other), left.Metadata.Uid, null, "it is replaced"));
+            }
+        }
     }
 }

@@ -116,7 +116,8 @@ public static class SecretBuilder
         DatabaseCluster cluster, string name, string user, string password, string database, string authorities, string? branch = null)
     {
         // The agent takes a file's last line end for none of the password, and a verifier for what it is: nobody can connect with it.
-        var shown = password.StartsWith("SCRAM-SHA-256$", StringComparison.Ordinal) ? null : Escaped(password.TrimEnd('\r', '\n'));
+        var text = password.TrimEnd('\r', '\n');
+        var shown = text.StartsWith("SCRAM-SHA-256$", StringComparison.Ordinal) || Control.Postgres.PasswordHash.IsMd5(text) ? null : Escaped(text);
         var host = branch is null ? Names.ClientHost(cluster) : Names.BranchHosts(cluster)[0];
         user = branch is null ? user : Names.BranchUser(cluster, user, branch);
         var values = new Dictionary<string, string>

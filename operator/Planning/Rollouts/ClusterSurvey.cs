@@ -65,7 +65,8 @@ internal static class ClusterSurvey
 
     /// <summary>
     /// The pods that may be replaced although the rollout waits. With another archive, a repaired copy would disagree with the others. With
-    /// another server certificate, the clients' Secrets already have the new CA.
+    /// another server certificate, the clients' Secrets already have the new CA. With another CA for clients, or other Secrets for the
+    /// passwords, a compute would go on admitting whom the spec no longer does.
     /// </summary>
     public static RolloutScope UrgentScope(PlanDraft draft)
     {
@@ -75,11 +76,30 @@ internal static class ClusterSurvey
             return RolloutScope.Everything;
         }
 
+        // An import or export is a command that somebody waits for, and even its cancellation needs a pod that has its Secret.
+        if (draft.Import.Order is not null)
+        {
+            return RolloutScope.Everything;
+        }
+
+        var computes = draft.ComputePods.Concat(draft.Replicas).Where(draft.IsUp);
+        if (draft.NextCompute is { } next && computes.Any(pod => !AccessSecretsOf(pod).SequenceEqual(AccessSecretsOf(next))))
+        {
+            return RolloutScope.Everything;
+        }
+
         return ArchiveDrainPlan.Outdated(draft).Any() ? RolloutScope.Storage : RolloutScope.Nothing;
     }
 
     private static IEnumerable<V1Pod> OwnStoragePods(PlanDraft draft) =>
         draft.Copies.Select(copy => copy.Pod).OfType<V1Pod>().Where(pod => pod is not TenantPod && !pod.IsTerminal());
+
+    /// <summary>The Secrets from which a compute pod takes the passwords and the clients' CA.</summary>
+    private static IEnumerable<string?> AccessSecretsOf(V1Pod pod) =>
+    [
+        .. pod.Spec.Volumes.Where(volume => volume.Name is "superuser" or "app" or "roles").Select(volume => volume.Secret.SecretName),
+        pod.Spec.Volumes.First(volume => volume.Name == "server-tls").Projected?.Sources[1].Secret.Name,
+    ];
 
     /// <summary>The Secret with the certificate that a pod shows its clients; null: the cluster's own, which has other keys.</summary>
     private static string? CertificateOf(V1Pod pod)

@@ -126,7 +126,7 @@ internal sealed class Accounts(ComputeOptions options, AppliedFacts applied)
     /// <returns>Null when <paramref name="verifier"/> is one of this password.</returns>
     private static async Task<string?> NewVerifierAsync(NpgsqlConnection connection, string? verifier, byte[] password, CancellationToken cancellationToken)
     {
-        string? given = Encoding.UTF8.GetString(password) is var text && ScramVerifier.IsOne(text) ? text : null;
+        string? given = Encoding.UTF8.GetString(password) is var text && (ScramVerifier.IsOne(text) || Control.Postgres.PasswordHash.IsMd5(text)) ? text : null;
         byte[] prepared = given is null ? await PrepareAsync(connection, password, cancellationToken).ConfigureAwait(false) : [];
         bool matches = given is not null ? verifier == given : ScramVerifier.Matches(verifier, prepared);
         return matches ? null : given ?? ScramVerifier.Create(prepared);

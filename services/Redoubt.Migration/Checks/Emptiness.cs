@@ -7,11 +7,16 @@ namespace Redoubt.Migration.Checks;
 /// <summary>Checks whether the target holds data that the copy would destroy: it drops and recreates the databases that it fills.</summary>
 public static class Emptiness
 {
-    private const string FirstObject = $"""
+    /// <summary>CloudNativePG puts this function into the database postgres for its Pooler.</summary>
+    private const string PoolerFunction =
+        "(nspname, proname) = ('public', 'user_search') AND EXISTS (SELECT FROM pg_roles WHERE rolname = 'cnpg_pooler_pgbouncer')";
+
+    private static string FirstObject(string ignoredFunctions) => $"""
         SELECT pg_describe_object(class, id, 0) FROM (
           SELECT 1, c.tableoid, c.oid FROM {Scope.Relations} WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND {Scope.UserSchema}
           UNION ALL SELECT 2, c.tableoid, c.oid FROM {Scope.Relations} WHERE relkind IN ('S', 'c') AND {Scope.UserSchema}
-          UNION ALL SELECT 3, p.tableoid, p.oid FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace WHERE {Scope.UserSchema}
+          UNION ALL SELECT 3, p.tableoid, p.oid FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace
+            WHERE {Scope.UserSchema} AND NOT ({ignoredFunctions})
           UNION ALL SELECT 4, t.tableoid, t.oid FROM pg_type t JOIN pg_namespace n ON n.oid = typnamespace
             WHERE typtype IN ('d', 'e', 'r') AND {Scope.UserSchema}
           UNION ALL (SELECT 5, 'pg_largeobject'::regclass, oid FROM pg_largeobject_metadata LIMIT 1)
@@ -32,9 +37,16 @@ public static class Emptiness
     /// Describes a user's object, such as <c>table public.orders</c>; null if there are only schemas and extensions. The connection must
     /// come from <see cref="Server.OpenAsync"/>.
     /// </summary>
-    public static async Task<string?> FirstObjectAsync(NpgsqlConnection connection, CancellationToken cancellation)
+    public static Task<string?> FirstObjectAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
+        FirstObjectAsync(connection, "false", cancellation);
+
+    /// <summary>Whether a source's database has nothing to move. The objects of the source's own operator stay behind.</summary>
+    internal static async Task<bool> HasNothingToMoveAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
+        await FirstObjectAsync(connection, PoolerFunction, cancellation) is null;
+
+    private static async Task<string?> FirstObjectAsync(NpgsqlConnection connection, string ignored, CancellationToken cancellation)
     {
-        string? first = await connection.ScalarAsync<string>(FirstObject, cancellation);
+        string? first = await connection.ScalarAsync<string>(FirstObject(ignored), cancellation);
         foreach (var (rows, exist) in await connection.RowsAsync(Configuration, row => (row.GetString(0), row.GetString(1)), cancellation))
         {
             first ??= await connection.ScalarAsync<bool>(exist, cancellation) ? rows : null;

@@ -124,7 +124,7 @@ public static class Preflight
         bool skipsPostgres = request.Databases.Count == 0 && usual.Count > 1
             && existing.Exists(one => one is { Name: "postgres", Open: true })
             && await request.Source.InSessionAsync(
-                "postgres", session => Emptiness.FirstObjectAsync(session, cancellation), cancellation) is null;
+                "postgres", session => Emptiness.HasNothingToMoveAsync(session, cancellation), cancellation);
         string[] wanted = [.. request.Databases.Count > 0 ? request.Databases.Distinct() : usual.Except(skipsPostgres ? ["postgres"] : [])];
         foreach (string name in wanted)
         {

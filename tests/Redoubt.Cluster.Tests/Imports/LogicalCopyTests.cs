@@ -162,16 +162,18 @@ public sealed class LogicalCopyTests
     }
 
     [Fact]
-    public async Task A_database_keeps_its_ICU_rules()
+    public async Task A_database_keeps_its_ICU_rules_and_the_function_of_a_Pooler_stays_behind()
     {
         const string Order = "SELECT string_agg(letter, '' ORDER BY letter) FROM unnest('{a,b,z}'::text[]) letter";
         await using var import = await StockImport.StartAsync(17);
         await import.Other.ExecuteAsync("CREATE DATABASE ruled TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'en' ICU_RULES '&z < a'");
+        await import.Other.ExecuteAsync("CREATE ROLE cnpg_pooler_pgbouncer; CREATE FUNCTION user_search(text) RETURNS text RETURN $1");
         await import.FollowAsync();
         await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
 
         Assert.Equal("bza", await import.Other.QueryAsync<string>(Order, "ruled"));
         Assert.Equal("bza", await import.Cluster.QueryAsync<string>(Order, "ruled"));
+        Assert.True(await import.Cluster.QueryAsync<bool>("SELECT to_regproc('public.user_search') IS NULL"));
     }
 
     /// <summary>

@@ -63,6 +63,16 @@ public sealed class RoleAttributeTests
     }
 
     [Fact]
+    public async Task An_MD5_hash_is_stored_as_PostgreSQL_stores_it_and_does_not_become_the_password()
+    {
+        const string Hash = "md5ea83fb874e4911ecd72b15e5bdf57300";
+        await using var cluster = await DeclaredCluster.StartAsync("roles: [{name: legacy, login: false}]");
+        _ = cluster.Volume.WriteFile("roles/legacy", Hash);
+        await cluster.ApplyAsync("roles: [{name: legacy}]");
+        Assert.Equal(Hash, await cluster.SqlAsync("SELECT rolpassword FROM pg_authid WHERE rolname = 'legacy'"));
+    }
+
+    [Fact]
     public async Task A_role_is_dropped_once_and_never_with_its_objects_nor_if_it_is_the_applications()
     {
         const string Absent = "roles: [{name: leaver, ensure: absent}, {name: renamed, ensure: absent}]";

@@ -159,18 +159,33 @@ public sealed class RolloutPlanTests
     [Theory]
     [InlineData("certificate", 4)]
     [InlineData("archive", 3)]
-    public void Another_certificate_or_archive_does_not_wait_and_brings_no_new_image(string change, int pods)
+    [InlineData("client CA", 2)]
+    [InlineData("password", 2)]
+    public void Another_certificate_archive_or_source_of_logins_does_not_wait_and_brings_no_new_image(string change, int pods)
     {
         var cluster = new RolloutWorld(Supervised) { Tag = 2 };
         cluster.AssertWaits(RolloutReasons.AwaitingApproval);
         cluster.World.Change(spec =>
         {
             spec.Tls.SecretName = change == "certificate" ? "own" : null;
+            spec.Tls.ClientCaSecretName = change == "client CA" ? "staff" : null;
+            spec.Database.PasswordSecret = change == "password" ? new() { Name = "demo-app" } : null;
             spec.ObjectStore = change == "archive" ? new() { Url = "s3://bucket/shop" } : null;
         });
         cluster.World.Settle(20);
         cluster.AssertWaits(RolloutReasons.AwaitingApproval);
         Assert.Equal((pods, "1"), (cluster.World.Made.Count, cluster.Tags([.. Database, Names.Gateway])));
+    }
+
+    [Fact]
+    public void An_export_gets_its_pod_without_an_approval()
+    {
+        var cluster = new RolloutWorld(Supervised) { Tag = 2 };
+        cluster.AssertWaits(RolloutReasons.AwaitingApproval);
+        cluster.World.Change(spec => spec.Export = new() { SecretName = "target", Goal = "Check" });
+        cluster.World.Settle(20);
+        Assert.NotEmpty(cluster.World.Made);
+        Assert.Equal("1", cluster.Tags([.. Database, Names.Gateway]));
     }
 
     [Fact]

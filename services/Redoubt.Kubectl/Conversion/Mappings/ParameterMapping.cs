@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Redoubt.Control.Imports;
 using Redoubt.Control.Postgres;
 using Redoubt.Kubectl.Conversion.Fields;
 
@@ -12,11 +13,15 @@ internal static class ParameterMapping
 
     private static readonly Reason SlotsSurvive = Reason.Needless("Replication slots are in storage, and survive a failover.");
 
-    /// <summary>Defaults of CloudNativePG that clients depend on. They differ from PostgreSQL's, which Redoubt has.</summary>
+    /// <summary>
+    /// Defaults of CloudNativePG that clients depend on. They differ from PostgreSQL's, which Redoubt has. Slots and workers get the
+    /// import's higher limits, or removing the import would lower them, which needs a restart.
+    /// </summary>
     private static readonly (string Name, string Value)[] Defaults =
     [
-        ("ssl_min_protocol_version", "TLSv1.3"), ("wal_level", "logical"), ("max_replication_slots", "32"),
-        ("max_worker_processes", "32"), ("max_parallel_workers", "32"),
+        ("ssl_min_protocol_version", "TLSv1.3"), ("wal_level", "logical"),
+        ("max_replication_slots", $"{ImportParameters.Least("max_replication_slots")}"),
+        ("max_worker_processes", $"{ImportParameters.Least("max_worker_processes")}"), ("max_parallel_workers", "32"),
     ];
 
     /// <summary>What CloudNativePG writes into every Cluster for its own replicas, archive and logs.</summary>

@@ -60,6 +60,20 @@ public sealed class OwnSecretTests
     }
 
     [Fact]
+    public async Task A_Secret_with_the_suffix_goes_when_the_usual_name_is_free_again()
+    {
+        await using var harness = await OperatorHarness.StartAsync();
+        harness.Create("{apiVersion: v1, kind: Secret, metadata: {name: demo-app}, stringData: {password: mine}}");
+        harness.Apply("{storage: {copies: 1}, database: {passwordSecret: {name: demo-app}}}");
+        await harness.ReadyAsync();
+
+        harness.Registry.Delete(BuiltInTypes.Secrets, "default", "demo-app", new());
+        harness.Apply("{storage: {copies: 1}}");
+        await harness.UntilAsync(() => Value(harness, "demo-app-redoubt", "uri") is null, () => "the old Secret is gone");
+        Assert.Equal("mine", Value(harness, "demo-app", "password"));
+    }
+
+    [Fact]
     public async Task A_role_gets_a_Secret_with_a_URI_that_goes_with_its_entry()
     {
         await using var harness = await OperatorHarness.StartAsync();

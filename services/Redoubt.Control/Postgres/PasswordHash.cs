@@ -1,0 +1,12 @@
+using System.Text.RegularExpressions;
+
+namespace Redoubt.Control.Postgres;
+
+/// <summary>Recognizes a password that PostgreSQL takes for a hash and stores as it is (<c>get_password_type</c> in crypt.c).</summary>
+internal static partial class PasswordHash
+{
+    public static bool IsMd5(string text) => Md5().IsMatch(text);
+
+    [GeneratedRegex(@"^md5[0-9a-f]{32}\z")]
+    private static partial Regex Md5();
+}
