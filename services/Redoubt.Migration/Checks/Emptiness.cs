@@ -62,9 +62,9 @@ public static class Emptiness
         var names = await server.InSessionAsync(null, session => session.TextsAsync(Scope.Databases, cancellation), cancellation);
         foreach (string name in names.Except(known))
         {
-            Task<string?> looking = server.InSessionAsync(name, session => FirstObjectAsync(session, cancellation), cancellation);
+            Task<bool> looking = server.InSessionAsync(name, session => HasNothingToMoveAsync(session, cancellation), cancellation);
             await ((Task)looking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            used.AddRange(looking is { IsCompletedSuccessfully: true, Result: null } ? [] : [name]);
+            used.AddRange(looking is { IsCompletedSuccessfully: true, Result: true } ? [] : [name]);
         }
 
         return used;

@@ -144,6 +144,25 @@ public sealed class CrossNamespaceTests
             Assert.Contains(said, Assert.Throws<ApiException>(() => harness.Apply($"{{{spec}}}")).Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Certificate_logins_and_other_namespaces_go_together_only_when_the_pods_have_the_client_CA()
+    {
+        const string Rules = "storage: {copies: 1}, postgres: {pgHBA: [hostssl app app all trust clientcert=verify-ca]}";
+        const string WithCa = Rules + ", tls: {clientCASecretName: staff}";
+        const string Opened = $"{{{WithCa}, branches: {{namespaces: [team]}}}}";
+        await using var harness = await OperatorHarness.StartAsync();
+        harness.Apply($"{{{Rules}}}");
+        await harness.ReadyAsync();
+        string refusal = Assert.Throws<ApiException>(() => harness.Apply(Opened)).Message;
+        Assert.Contains("first write spec.tls.clientCASecretName alone", refusal, StringComparison.Ordinal);
+
+        harness.Apply($"{{{WithCa}}}");
+        await harness.UntilAsync(
+            () => harness.Cluster()!.Status is { Primary: "demo-compute-2", Rollout: null }, () => "the primary has the client CA");
+        harness.Apply(Opened);
+        Assert.NotNull(harness.Cluster()!.Spec.Branches);
+    }
+
     private static async Task<OperatorHarness> StartAsync()
     {
         var harness = await BranchHarness.StartAsync();

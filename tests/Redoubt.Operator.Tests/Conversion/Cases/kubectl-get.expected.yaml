@@ -17,8 +17,8 @@ spec:
       pgaudit.log: role
       ssl_min_protocol_version: TLSv1.2
       wal_level: replica
-      max_replication_slots: "32"
-      max_worker_processes: "32"
+      max_replication_slots: "74"
+      max_worker_processes: "72"
       max_parallel_workers: "32"
       shared_preload_libraries: pgaudit
   database:

@@ -13,8 +13,8 @@ spec:
     parameters:
       ssl_min_protocol_version: TLSv1.3
       wal_level: logical
-      max_replication_slots: "32"
-      max_worker_processes: "32"
+      max_replication_slots: "74"
+      max_worker_processes: "72"
       max_parallel_workers: "32"
   database:
     name: app
