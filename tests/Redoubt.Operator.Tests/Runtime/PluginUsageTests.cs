@@ -9,7 +9,7 @@ public sealed class PluginUsageTests
 {
     private const string Verbs =
         "status list sleep wake upgrade psql logs load console branch history diff undo recover snapshot restore stream import export "
-        + "approve restart-gateways switchover promote demote rejoin bench convert report";
+        + "restart-gateways switchover promote demote rejoin approve bench convert report";
 
     [Fact]
     public async Task Help_names_the_program_and_has_an_example()
